@@ -8,7 +8,7 @@
 #include "node/automation/git/gitops.h"
 #include "node/automation/update/updater.h"
 #include "node/backup/offsite/offsite.h"
-#include "node/backup/restore/restores.h"
+#include "node/backup/restore/restore_controller.h"
 #include "node/backup/state/backup.h"
 #include "node/backup/state/backup_schedule.h"
 #include "node/cluster/discovery/announcer.h"
@@ -49,7 +49,7 @@
 #include "node/task/storage/data_watch.h"
 #include "node/task/storage/watch_file_servers.h"
 #include "node/task/storage/watch_mounts.h"
-#include "node/task/storage/watch_paths.h"
+#include "node/task/storage/watch_host_paths.h"
 #include "node/task/storage/watch_storage_records.h"
 
 /* --- what connects parts that may not include each other -------------------------------------- */

@@ -12,7 +12,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/common/trash.h"
 #include "runtime/container/lifecycle/state.h"
-#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/container/quota_group.h"
 #include "runtime/image/image.h"

@@ -6,7 +6,7 @@
 #include "scheduler/placement/quota_cap.h"
 #include "scheduler/rollout/depends.h"
 #include "scheduler/rollout/hook_order.h"
-#include "scheduler/rollout/replace.h"
+#include "scheduler/rollout/replace_task.h"
 
 #include "base/base.h"
 #include "store/task/run_once.h"

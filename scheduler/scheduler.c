@@ -13,7 +13,7 @@
 #include "scheduler/placement/misplaced.h"
 #include "scheduler/placement/rebalance.h"
 #include "scheduler/planner.h"
-#include "scheduler/rollout/replace.h"
+#include "scheduler/rollout/replace_task.h"
 #include "scheduler/rollout/stop_order.h"
 #include "scheduler/rollout/update.h"
 #include "scheduler/slots.h"

@@ -4,7 +4,7 @@
 #include "scheduler/failover/patience.h"
 #include "scheduler/failover/single.h"
 #include "scheduler/placement/companion.h"
-#include "scheduler/rollout/replace.h"
+#include "scheduler/rollout/replace_task.h"
 #include "scheduler/rollout/supervise.h"
 #include "scheduler/storage/replication.h"
 #include "scheduler/storage/slot_volume_node.h"
@@ -12,7 +12,7 @@
 #include "base/base.h"
 #include "scheduler/rollout/stateful_order.h"
 #include "store/task/run_once.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 
 const struct service *slots_service(const struct slots *slots)
 {

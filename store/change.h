@@ -27,7 +27,7 @@
 #include "store/quota/stack_quota.h"
 #include "store/spec/docker_run.h"
 #include "store/storage/host_path.h"
-#include "store/storage/storage_mark.h"
+#include "store/storage/held_data_record.h"
 
 #include "base/err.h"
 #include "store/storage/changed_project_file.h"

@@ -16,9 +16,9 @@ while IFS='|' read -r folder _ list; do
     place[$folder]=${#may[@]}
 done <<'END'
 cli                        | the binary: runs a command, or the daemon                  | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/storage/dataset store/storage/slot_data store/storage/storage store/storage/host_path store/spec/options store/spec/pre_start store/spec/lifecycle store/task/run_once store/storage/per_replica store/replication/replication_text store/network/route store/network/service_names store/network/cluster_network store/spec/autoscale_check store/secret/secret_variable store/spec/docker_access store/network/encryption store/node/node_labels store/quota/stack_quota base
-cli/os                     | builds and seeds the OS image; its slots on nodes          | cli store/level store/known_level store/node/node_os_image
+cli/os                     | builds and seeds the OS image; its slots on nodes          | cli store/level store/feature_level_of_state store/node/node_os_image
 cli/machine                | checks, installs, upgrades and wipes machines; bundles     | cli
-cli/template               | writes Compose projects from catalogs of templates         | cli store/spec/privilege store/offsite/offsite_advice store/offsite/offsite_database
+cli/template               | writes Compose projects from catalogs of templates         | cli store/spec/privilege store/offsite/database_backup_advice store/offsite/detect_database
 cli/git                    | commands about git sources, and the child that runs git    | cli store/git/git_source
 cli/push                   | sends local images to the cluster                          | cli
 cli/import                 | takes over what runs in Docker                             | cli
@@ -74,7 +74,7 @@ node/cluster/call          | a call that is being answered, here or by another n
 node/cluster/peers         | the addresses of other nodes, and calls to them            | node/common
 node/security/auth         | who may do what                                            |
 node/common                | the daemon's shared state, worker threads and timers       |
-scheduler                  | what should run next, and where                            | store/model store/node/node_labels store/task/held_task store/spec/stops_before store/spec/lifecycle store/task/run_once store/task/task_serving store/task/task_standing store/task/task_summary store/spec/pre_start store/replication/replication store/replication/replication_size store/storage/dataset store/storage/slot_data store/storage/storage store/storage/host_path store/quota/quota_room store/storage/changed_project_file base
+scheduler                  | what should run next, and where                            | store/model store/node/node_labels store/task/held_task store/spec/stops_before store/spec/lifecycle store/task/run_once store/task/task_serving store/task/task_outdated store/task/task_summary store/spec/pre_start store/replication/replication store/replication/replication_size store/storage/dataset store/storage/slot_data store/storage/storage store/storage/host_path store/quota/room_to_move_task store/storage/changed_project_file base
 cluster/api                | the API methods, with their requests and replies           | cluster
 cluster/raft               | consensus: the wrapper around libraft                      | cluster/log
 cluster/log                | raft's log on disk, and its messages                       |

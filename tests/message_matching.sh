@@ -27,7 +27,7 @@ runtime/restic/restic_damage.c            | *                 | output of restic
 runtime/restic/restic_errors.c            | *                 | output of restic and ssh
 runtime/restic/restic_backup.c            | no such file      | output of restic
 runtime/database/sqlite_helper.c          | malformed         | output of SQLite
-store/offsite/offsite_database.c          | appendonly        | an option of Redis
+store/offsite/detect_database.c          | appendonly        | an option of Redis
 node/network/acme/lego.c                  | said              | output of lego
 node/backup/offsite/dump_load.c           | *                 | output of psql
 node/backup/state/offsite_state.c         | wherry key        | a file format

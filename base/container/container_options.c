@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/device_request.h"
-#include "base/container/option_forms.h"
+#include "base/container/option_syntax.h"
 
 #define BYTES_MAX (INT64_C(1) << 50) /* so that no sum of a few overflows */
 

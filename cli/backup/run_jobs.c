@@ -7,7 +7,7 @@
 #include "base/time/clock.h"
 #include "cli/backup/access_options.h"
 #include "cli/backup/backup_commands.h"
-#include "cli/backup/local_prune.h"
+#include "cli/backup/append_only_prune.h"
 #include "cli/backup/target_list.h"
 #include "cli/common/cli.h"
 #include "cli/text/progress.h"

@@ -6,7 +6,7 @@
 #include "cli/compose/compose_files.h"
 #include "cli/compose/compose_inputs.h"
 #include "cli/compose/compose_mount_paths.h"
-#include "cli/compose/compose_tree.h"
+#include "cli/compose/compose_in_memory.h"
 #include "cli/compose/ingress/compose_ingress.h"
 #include "cli/compose/keys/compose_sleep.h"
 

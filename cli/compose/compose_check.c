@@ -6,7 +6,7 @@
 #include "base/fs/basename.h"
 #include "cli/compose/keys/compose_autoscale.h"
 #include "cli/compose/keys/compose_lifecycle.h"
-#include "cli/compose/keys/compose_mac.h"
+#include "cli/compose/keys/compose_mac_address.h"
 #include "cli/compose/keys/compose_pid_ipc.h"
 #include "cli/compose/keys/compose_stateful.h"
 

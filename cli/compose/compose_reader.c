@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "cli/compose/compose_inputs.h"
-#include "cli/compose/compose_tree.h"
+#include "cli/compose/compose_in_memory.h"
 #include "cli/compose/yaml/yaml_syntax_fixes.h"
 
 #include <stdarg.h>

@@ -10,7 +10,7 @@
 #ifndef WHERRY_CLI_COMPOSE_COMPOSE_READER_H
 #define WHERRY_CLI_COMPOSE_COMPOSE_READER_H
 
-#include "base/container/option_forms.h"
+#include "base/container/option_syntax.h"
 #include "cli/compose/compose.h"
 #include "cli/compose/yaml/yaml.h"
 

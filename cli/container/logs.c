@@ -11,7 +11,7 @@
 #include "cli/common/moment.h"
 #include "cli/container/logfollow.h"
 #include "cli/container/logsource.h"
-#include "cli/service/earlier_tasks.h"
+#include "cli/service/task_history.h"
 #include "cli/text/logprint.h"
 #include "cluster/rpc/client.h"
 

@@ -14,7 +14,7 @@
 #include "cli/common/commands.h"
 #include "cli/git/git_fetch.h"
 #include "cli/git/git_sandbox.h"
-#include "cli/git/git_tree.h"
+#include "cli/git/git_prepare_checkout.h"
 #include "cli/git/preview.h"
 #include "cli/kube/kube_input.h"
 #include "cli/resource/volume_across_nodes.h"

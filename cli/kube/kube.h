@@ -15,7 +15,7 @@
 
 #include "base/buf.h"
 #include "cli/compose/compose.h"
-#include "cli/compose/compose_tree.h"
+#include "cli/compose/compose_in_memory.h"
 
 enum {
     KUBE_INPUT_MAX = 16 << 20, /* bytes of all files */

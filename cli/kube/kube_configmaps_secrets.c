@@ -2,7 +2,7 @@
 /* ConfigMaps and Secrets: each key that is used becomes a config or secret of its own. */
 #include "base/base.h"
 #include "base/text/base64.h"
-#include "base/text/secret_randomness.h"
+#include "base/text/helm_generated_secrets.h"
 #include "cli/compose/compose_files.h"
 #include "cli/kube/kube_passes.h"
 #include "cli/text/utf8.h"

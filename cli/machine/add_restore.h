@@ -11,7 +11,7 @@
 #define WHERRY_CLI_MACHINE_ADD_RESTORE_H
 
 #include "cli/backup/cluster_restore.h"
-#include "cli/machine/enroll.h"
+#include "cli/machine/install_and_join.h"
 
 /* Initialize @a without connecting to any cluster. The caller releases @a, even after a failure. */
 int add_restore_open(struct cluster_access *a, struct cli *cli, const struct enroll_options *o,

@@ -9,7 +9,7 @@
 #define WHERRY_CLI_MACHINE_CLUSTER_FILE_APPLY_H
 
 #include "cli/machine/cluster_file.h"
-#include "cli/machine/enroll.h"
+#include "cli/machine/install_and_join.h"
 
 struct apply_options {
     struct enroll_options enroll;

@@ -2,7 +2,7 @@
 #include "cli/machine/offline_bundle_delta.h"
 
 #include "base/base.h"
-#include "base/delta/chunks.h"
+#include "base/delta/chunk_matching.h"
 #include "base/delta/gzip_tokens.h"
 #include "base/digest.h"
 #include "base/fs/file.h"

@@ -9,7 +9,7 @@
 #include "cli/machine/offline_bundle.h"
 #include "cli/machine/os_reboot.h"
 #include "cli/machine/os_update.h"
-#include "cli/machine/requirements.h"
+#include "cli/machine/node_requirements.h"
 #include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
 #include "cli/machine/upgrade_task_hold.h"

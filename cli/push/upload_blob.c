@@ -2,7 +2,7 @@
 #include "cli/push/upload_blob.h"
 
 #include "base/base.h"
-#include "base/delta/chunks.h"
+#include "base/delta/chunk_matching.h"
 #include "base/digest.h"
 #include "base/fs/file.h"
 #include "cli/common/cli.h"

@@ -10,7 +10,7 @@
 #include "cli/resource/volume_across_nodes.h"
 #include "cli/resource/volume_anonymous.h"
 #include "cli/resource/volume_copy.h"
-#include "cli/resource/volume_operation.h"
+#include "cli/resource/volume_move_restore.h"
 #include "cli/resource/volume_replicated.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"

@@ -10,7 +10,7 @@
 #include "cli/container/container_job.h"
 #include "cli/container/pieces.h"
 #include "cli/resource/volume_across_nodes.h"
-#include "cli/resource/volume_operation.h"
+#include "cli/resource/volume_move_restore.h"
 #include "cli/text/part_file.h"
 #include "cli/text/units.h"
 

@@ -7,7 +7,7 @@
 #include "cli/container/container.h"
 #include "cli/resource/volume_across_nodes.h"
 #include "cli/resource/volume_copy.h"
-#include "cli/resource/volume_operation.h"
+#include "cli/resource/volume_move_restore.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 

@@ -15,7 +15,7 @@
 #include "cli/service/replace_secrets.h"
 #include "cli/service/rollout.h"
 #include "cli/service/service_selection.h"
-#include "cli/service/shown_warnings.h"
+#include "cli/service/suppress_repeated_warnings.h"
 #include "cli/service/stack_ownership_check.h"
 #include "cli/service/web_ui_edit.h"
 #include "cli/text/table.h"

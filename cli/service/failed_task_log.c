@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/container/logline.h"
 #include "cli/common/cli.h"
-#include "cli/service/earlier_tasks.h"
+#include "cli/service/task_history.h"
 #include "cli/text/logprint.h"
 
 enum {

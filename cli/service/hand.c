@@ -7,12 +7,12 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/compose/compose_reader.h"
-#include "cli/service/dependents_first.h"
+#include "cli/service/stop_dependents_first.h"
 #include "cli/service/deploy_findings.h"
 #include "cli/service/rollout.h"
 #include "cli/service/stack_rollback.h"
 #include "cli/service/stop_on_full_disk.h"
-#include "cli/service/with_sidecars.h"
+#include "cli/service/wait_with_sidecars.h"
 
 enum {
     TIMEOUT_DEFAULT_MS = 300000,

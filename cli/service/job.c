@@ -5,7 +5,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/compose/compose_reader.h"
-#include "cli/service/earlier_tasks.h"
+#include "cli/service/task_history.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 

@@ -6,7 +6,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/filter.h"
-#include "cli/service/earlier_tasks.h"
+#include "cli/service/task_history.h"
 #include "cli/service/service_state.h"
 #include "cli/text/port_ranges.h"
 #include "cli/text/table.h"

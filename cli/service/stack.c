@@ -7,7 +7,7 @@
 #include "cli/service/plan.h"
 #include "cli/service/rollout.h"
 #include "cli/service/stop_on_full_disk.h"
-#include "cli/service/with_sidecars.h"
+#include "cli/service/wait_with_sidecars.h"
 
 enum {
     TIMEOUT_DEFAULT_MS = 300000,

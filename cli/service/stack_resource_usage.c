@@ -6,7 +6,7 @@
 #include "cli/common/commands.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
-#include "cluster/api/api_usage.h"
+#include "cluster/api/api_stack_usage.h"
 
 typedef const char *(*units_cb)(int64_t value, char out[UNITS_TEXT]);
 

@@ -2,7 +2,7 @@
 /*
  * web_ui_edit - apply an edit from the web UI to a project that the command line deployed.
  *
- * This code runs in `wherry pasted` (cli/compose_upload.c), a child process of the daemon that is
+ * This code runs in `wherry pasted` (cli/web_ui_deploy.c), a child process of the daemon that is
  * confined to an empty root directory. The steps are:
  *
  *     stored_update_new()    put the stored files (stored_project.h) at their old paths

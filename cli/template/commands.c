@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/fs/basename.h"
-#include "cli/compose/compose_tree.h"
+#include "cli/compose/compose_in_memory.h"
 #include "cli/template/catalog.h"
 #include "cli/template/template.h"
 #include "cli/template/write_project.h"

@@ -5,8 +5,8 @@
 #include "cli/compose/compose.h"
 #include "cli/template/template.h"
 #include "cli/template/yaml_edit.h"
-#include "store/offsite/offsite_advice.h"
-#include "store/offsite/offsite_database.h"
+#include "store/offsite/database_backup_advice.h"
+#include "store/offsite/detect_database.h"
 #include "store/spec/privilege.h"
 
 /* --- variables -------------------------------------------------------------------------------- */

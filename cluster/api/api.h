@@ -33,7 +33,7 @@
 #include "cluster/api/api_notify.h"
 #include "cluster/api/api_port.h"
 #include "cluster/api/api_project_files.h"
-#include "cluster/api/api_push.h"
+#include "cluster/api/api_builtin_registry.h"
 #include "cluster/api/api_registry.h"
 #include "cluster/api/api_replica_volumes.h"
 #include "cluster/api/api_service.h"

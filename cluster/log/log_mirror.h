@@ -12,7 +12,7 @@
 #ifndef WHERRY_CLUSTER_LOG_LOG_MIRROR_H
 #define WHERRY_CLUSTER_LOG_LOG_MIRROR_H
 
-#include "cluster/log/libraft.h"
+#include "cluster/log/libraft_compat.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -25,7 +25,7 @@
 #define WHERRY_CLUSTER_RAFT_CONSENSUS_INTERNAL_H
 
 #include "cluster/log/acknowledged.h"
-#include "cluster/log/libraft.h"
+#include "cluster/log/libraft_compat.h"
 #include "cluster/log/log_mirror.h"
 #include "cluster/raft/consensus.h"
 #include "cluster/raft/slow_link_timeouts.h"

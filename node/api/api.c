@@ -8,7 +8,7 @@
 #include "cluster/api/api_offsite.h"
 #include "cluster/api/api_offsite_restore.h"
 #include "cluster/api/api_quota.h"
-#include "cluster/api/api_usage.h"
+#include "cluster/api/api_stack_usage.h"
 #include "cluster/bus/bus.h"
 #include "cluster/rpc/server.h"
 #include "node/api/callers.h"

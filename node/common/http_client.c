@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "cluster/pki/seal.h"
-#include "node/common/child_process.h"
+#include "node/common/run_with_secret_input.h"
 #include "node/common/daemon.h"
 
 #include <strings.h>

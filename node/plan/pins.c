@@ -12,7 +12,7 @@
 #include "runtime/common/peers.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
-#include "runtime/image/image_catalog.h"
+#include "runtime/image/image_pushed_catalog.h"
 #include "store/git/git_state.h"
 #include "store/level.h"
 #include "store/spec/pre_start.h"

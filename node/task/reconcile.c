@@ -18,7 +18,7 @@
 #include "node/task/sleep/sleep.h"
 #include "node/task/standalone/standalone.h"
 #include "node/task/storage/slot_move.h"
-#include "node/task/storage/watch_files.h"
+#include "node/task/storage/watch_project_files.h"
 #include "node/task/storage/watch_mounts.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"

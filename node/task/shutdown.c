@@ -11,7 +11,7 @@
 #include "node/task/network/open_requests.h"
 #include "node/task/reconcile.h"
 #include "node/task/standalone/standalone_item.h"
-#include "runtime/container/lifecycle/machine_stop.h"
+#include "runtime/container/lifecycle/host_shutdown.h"
 
 #include <sys/param.h>
 

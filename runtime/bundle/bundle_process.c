@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
-#include "base/container/option_forms.h"
+#include "base/container/option_syntax.h"
 #include "runtime/bundle/bundle_parts.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/bundle/device.h"

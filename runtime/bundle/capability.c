@@ -2,7 +2,7 @@
 #include "runtime/bundle/capability.h"
 
 #include "base/base.h"
-#include "base/container/option_forms.h"
+#include "base/container/option_syntax.h"
 #include "base/fs/file.h"
 #include "runtime/bundle/container_spec.h"
 

@@ -2,7 +2,7 @@
 #include "runtime/bundle/container_check.h"
 
 #include "base/base.h"
-#include "base/container/option_forms.h"
+#include "base/container/option_syntax.h"
 #include "base/container/signals.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/bundle/container_spec.h"

@@ -2,7 +2,7 @@
 #include "runtime/bundle/device.h"
 
 #include "base/base.h"
-#include "base/container/option_forms.h"
+#include "base/container/option_syntax.h"
 #include "base/reason.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/cdi/cdi_file.h"

@@ -2,7 +2,7 @@
 #include "runtime/bundle/machine.h"
 
 #include "base/base.h"
-#include "base/container/option_forms.h"
+#include "base/container/option_syntax.h"
 #include "base/fs/file.h"
 #include "base/os/user_namespace.h"
 #include "runtime/bundle/apparmor.h"

@@ -9,7 +9,7 @@
 #include "runtime/bundle/idmap.h"
 #include "runtime/bundle/machine.h"
 #include "runtime/bundle/seccomp.h"
-#include "runtime/common/cgroup_warm.h"
+#include "runtime/common/cgroup_move_warmup.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/quota.h"
 #include "runtime/common/trash.h"

@@ -16,7 +16,7 @@
 #define WHERRY_RUNTIME_DATABASE_SQLITE_COPY_H
 
 #include "runtime/database/database_scan.h"
-#include "runtime/volume/volume_capture.h"
+#include "runtime/volume/backup_staging.h"
 
 struct sqlite_copy {
     char *path;      /* the path of the original database, relative to the volume */

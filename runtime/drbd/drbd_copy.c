@@ -7,7 +7,7 @@
 #include "runtime/drbd/drbd.h"
 #include "runtime/drbd/loop_device.h"
 #include "runtime/volume/volume.h"
-#include "runtime/volume/volume_adopt.h"
+#include "runtime/volume/container_dir_to_volume.h"
 
 #include <dirent.h>
 #include <endian.h>

@@ -11,7 +11,7 @@
 #include "runtime/drbd/drbd_status.h"
 #include "runtime/drbd/run_tool.h"
 #include "runtime/volume/volume.h"
-#include "runtime/volume/volume_adopt.h"
+#include "runtime/volume/container_dir_to_volume.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "runtime/common/cgroup.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/lifecycle/machine_stop.h"
+#include "runtime/container/lifecycle/host_shutdown.h"
 #include "runtime/drbd/drbd_shutdown.h"
 #include "runtime/drbd/run_tool.h"
 

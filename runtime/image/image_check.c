@@ -17,7 +17,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/image/format/image_json.h"
 #include "runtime/image/image_adopt_pushed.h"
-#include "runtime/image/image_catalog.h"
+#include "runtime/image/image_pushed_catalog.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/image_tree.h"
 #include "runtime/image/index/index.h"

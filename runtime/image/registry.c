@@ -7,7 +7,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
-#include "runtime/image/image_catalog.h"
+#include "runtime/image/image_pushed_catalog.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/registry_settings.h"
 

@@ -2,7 +2,7 @@
 #include "runtime/image/similar_layer.h"
 
 #include "base/base.h"
-#include "base/delta/chunks.h"
+#include "base/delta/chunk_matching.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/peers.h"
 #include "runtime/image/image_fileset.h"

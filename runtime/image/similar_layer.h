@@ -24,7 +24,7 @@ bool image_similar_layer(struct runtime *rt, const char *name, int64_t size,
 int image_similar_open(struct runtime *rt, const char *name, int64_t size, bool same_repository);
 
 /* Read up to @len bytes of the blob @digest at @offset, and append the list of their chunks' sizes
- * and hashes (base/delta/chunks.h) to @out. */
+ * and hashes (base/delta/chunk_matching.h) to @out. */
 int image_blob_chunks(const struct runtime *rt, const char *digest, int64_t offset, size_t len,
                       struct buf *out, struct err *err);
 

@@ -6,10 +6,10 @@
 #include "base/digest.h"
 #include "base/text/json_path.h"
 #include "base/time/clock.h"
-#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/restic/restic_cache.h"
 #include "runtime/restic/restic_layout.h"
-#include "runtime/restic/restic_parent.h"
+#include "runtime/restic/restic_parent_snapshot.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -6,7 +6,7 @@
 #include "base/text/base64.h"
 #include "base/time/clock.h"
 #include "runtime/restic/restic_crypto.h"
-#include "runtime/restic/restic_files.h"
+#include "runtime/restic/restic_repository_files.h"
 #include "runtime/restic/restic_run.h"
 
 #include <fnmatch.h>

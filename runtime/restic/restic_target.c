@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "base/reason.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/restic/restic.h"
 #include "runtime/restic/restic_program.h"
 #include "runtime/restic/restic_sandbox.h"

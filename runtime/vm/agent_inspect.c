@@ -2,7 +2,7 @@
 /* In the guest: the container's usage, its processes, and connections to its ports. */
 #include "base/fs/file.h"
 #include "base/time/clock.h"
-#include "runtime/net/netdial.h"
+#include "runtime/net/dial_local_port.h"
 #include "runtime/vm/vm.h"
 
 #include <errno.h>

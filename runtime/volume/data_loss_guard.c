@@ -4,10 +4,10 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/reason.h"
-#include "base/text/shorten.h"
+#include "base/text/shorten_message.h"
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volumes_disk.h"
 

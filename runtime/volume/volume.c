@@ -6,7 +6,7 @@
 #include "base/reason.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/quota.h"
-#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/container/mounts/subpath.h"
 #include "runtime/container/mounts/volume_fill.h"
 #include "runtime/volume/data_loss_guard.h"

@@ -8,7 +8,7 @@
 #include "runtime/common/quota.h"
 #include "runtime/common/tree_copy.h"
 #include "runtime/common/tree_size.h"
-#include "runtime/volume/volume_overwrite.h"
+#include "runtime/volume/exchange_with_mounts.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -7,7 +7,7 @@
 #include "base/reason.h"
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/volume/data_loss_record.h"
 
 #include <dirent.h>

@@ -6,7 +6,7 @@
 #include "scheduler/storage/slot_volume_node.h"
 #include "store/spec/lifecycle.h"
 #include "store/spec/pre_start.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 
 bool service_is_companion(const struct service *service)
 {

@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "base/reason.h"
 #include "base/text/plural.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 
 #include <inttypes.h>
 

@@ -8,7 +8,7 @@
 #include "scheduler/storage/slot_volume_node.h"
 
 #include "base/mem.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 
 static bool has_steps(const struct plan *plan, const struct service *service)
 {

@@ -7,13 +7,13 @@
 #include "scheduler/placement/filter.h"
 #include "scheduler/placement/quota_cap.h"
 #include "scheduler/placement/spread.h"
-#include "scheduler/rollout/replace.h"
+#include "scheduler/rollout/replace_task.h"
 #include "scheduler/rollout/supervise.h"
 #include "scheduler/storage/slot_volume_node.h"
 
 #include "base/mem.h"
 #include "store/storage/storage.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 
 /* True while a task is on its way somewhere. One that ends again and again goes nowhere. */
 static bool is_moving(const struct planner *planner, const struct task *task)

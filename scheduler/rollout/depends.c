@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "store/spec/lifecycle.h"
 #include "store/task/run_once.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 
 #include <stdio.h>
 #include <sys/param.h>

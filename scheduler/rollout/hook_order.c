@@ -7,7 +7,7 @@
 #include "scheduler/rollout/supervise.h"
 #include "store/spec/lifecycle.h"
 #include "store/task/task_serving.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 
 #include <sys/param.h>
 

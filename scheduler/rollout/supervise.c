@@ -4,10 +4,10 @@
 #include "scheduler/rollout/depends.h"
 
 #include "base/base.h"
-#include "base/text/shorten.h"
+#include "base/text/shorten_message.h"
 #include "store/task/held_task.h"
 #include "store/task/run_once.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 #include "store/task/task_summary.h"
 
 #include <sys/param.h>

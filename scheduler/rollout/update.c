@@ -2,14 +2,14 @@
 #include "scheduler/rollout/update.h"
 
 #include "scheduler/rollout/depends.h"
-#include "scheduler/rollout/replace.h"
+#include "scheduler/rollout/replace_task.h"
 #include "scheduler/rollout/supervise.h"
 
 #include "base/base.h"
 #include "base/reason.h"
 #include "scheduler/rollout/stateful_order.h"
 #include "store/task/task_serving.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 
 /* How far it is. */
 struct progress {

@@ -2,7 +2,7 @@
 #include "scheduler/storage/replication.h"
 
 #include "scheduler/failover/patience.h"
-#include "scheduler/rollout/replace.h"
+#include "scheduler/rollout/replace_task.h"
 #include "scheduler/storage/volume_affinity.h"
 #include "scheduler/storage/volume_groups.h"
 

@@ -17,7 +17,7 @@
 #define WHERRY_STORE_OFFSITE_OFFSITE_H
 
 #include "store/model.h"
-#include "store/offsite/offsite_ledger.h"
+#include "store/offsite/expected_snapshots.h"
 #include "store/storage/surviving_data_report.h"
 
 struct store;

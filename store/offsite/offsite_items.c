@@ -3,14 +3,14 @@
 
 #include "base/base.h"
 #include "base/time/cron.h"
-#include "store/offsite/offsite_database.h"
+#include "store/offsite/detect_database.h"
 #include "store/offsite/offsite_images.h"
-#include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_host_paths.h"
 #include "store/storage/dataset.h"
 #include "store/storage/file_volume.h"
 #include "store/storage/per_replica.h"
 #include "store/storage/storage.h"
-#include "store/storage/storage_mark.h"
+#include "store/storage/held_data_record.h"
 #include "store/store.h"
 
 struct listing {

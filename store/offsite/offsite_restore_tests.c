@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "store/level.h"
-#include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_host_paths.h"
 
 #define DRILL_PREFIX "drill:"
 

@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "store/level.h"
 #include "store/offsite/offsite_images.h"
-#include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_host_paths.h"
 #include "store/storage/changed_project_file.h"
 #include "store/storage/dataset.h"
 #include "store/storage/per_replica.h"

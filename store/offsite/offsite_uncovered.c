@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/list.h"
 #include "store/offsite/offsite_items.h"
-#include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_host_paths.h"
 #include "store/storage/dataset.h"
 #include "store/storage/storage.h"
 #include "store/store.h"

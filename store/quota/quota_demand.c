@@ -5,7 +5,7 @@
 #include "store/git/git_state.h"
 #include "store/node/node_labels.h"
 #include "store/quota/quota_scope.h"
-#include "store/quota/quota_shares.h"
+#include "store/quota/cluster_resource_limits.h"
 #include "store/spec/sidecars.h"
 #include "store/store.h"
 

@@ -2,7 +2,7 @@
 #include "store/spec/options.h"
 
 #include "base/base.h"
-#include "base/container/option_forms.h"
+#include "base/container/option_syntax.h"
 #include "base/container/vm_options.h"
 #include "store/spec/pre_start.h"
 

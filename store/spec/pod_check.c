@@ -3,7 +3,7 @@
 #include "store/spec/pre_start.h"
 
 #include "base/base.h"
-#include "base/container/option_forms.h"
+#include "base/container/option_syntax.h"
 #include "store/model.h"
 #include "store/model_internal.h"
 #include "store/spec/docker_access.h"

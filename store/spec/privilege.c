@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/container/apparmor_name.h"
 #include "base/container/device_request.h"
-#include "base/container/option_forms.h"
+#include "base/container/option_syntax.h"
 #include "base/container/system_mount.h"
 #include "store/spec/docker_access.h"
 #include "store/spec/pre_start.h"

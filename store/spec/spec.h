@@ -191,7 +191,7 @@ enum unhealthy_action {
 
 /* Whether a service without a check of its own runs the HEALTHCHECK of its image. */
 enum image_check_use {
-    /* Do not run it; in a deploy request, the receiving node decides (node/plan/stable_order.h). */
+    /* Do not run it; in a deploy request, the receiving node decides (node/plan/stable_list_order.h). */
     IMAGE_CHECK_UNSET WORD("unset"),
     IMAGE_CHECK_ON WORD("on"),
     IMAGE_CHECK_OFF WORD("off"),
@@ -288,7 +288,7 @@ struct update_policy {
     int64_t max_failure_permille;
     enum update_order order;
     /* The Compose file sets no order, so the new task starts first where that is safe
-     * (scheduler/rollout/replace.h). */
+     * (scheduler/rollout/replace_task.h). */
     bool prefers_start_first FIELD(.since = 11);
 } RECORD_AS(update_policy, "update");
 

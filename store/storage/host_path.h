@@ -2,7 +2,7 @@
 /*
  * host_path - track the absolute paths and devices that services mount from their nodes.
  *
- * Every node reports what it has at each such path (node/task/storage/watch_paths.h), and the
+ * Every node reports what it has at each such path (node/task/storage/watch_host_paths.h), and the
  * scheduler uses these reports to place tasks (scheduler/placement/affinity.h). The node where a
  * service may have written to a path is its home for that path:
  *

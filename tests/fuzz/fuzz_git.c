@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* fuzz_git - any text as a server's list of refs, and as a repository's URL. */
 #include "base/base.h"
-#include "node/automation/git/git_listing.h"
+#include "node/automation/git/git_ls_remote.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

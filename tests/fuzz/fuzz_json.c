@@ -10,7 +10,7 @@
 #include "cluster/api/api_offsite.h"
 #include "cluster/api/api_offsite_restore.h"
 #include "cluster/api/api_quota.h"
-#include "cluster/api/api_usage.h"
+#include "cluster/api/api_stack_usage.h"
 #include "store/change.h"
 
 #include <stdint.h>

@@ -3,13 +3,13 @@
  * compose_container - the keys of a service that say what its container may and may not.
  *
  * Reading functions of compose_reader.h's kind; their object is a struct compose_draft, and they
- * fill spec.options. The forms of single values are those of base/container/option_forms.h, with
+ * fill spec.options. The forms of single values are those of base/container/option_syntax.h, with
  * which a member checks them again.
  */
 #ifndef WHERRY_CLI_COMPOSE_KEYS_COMPOSE_CONTAINER_H
 #define WHERRY_CLI_COMPOSE_KEYS_COMPOSE_CONTAINER_H
 
-#include "base/container/option_forms.h"
+#include "base/container/option_syntax.h"
 #include "cli/compose/compose_reader.h"
 
 /* --- helpers (compose_forms.c) --------------------------------------------------------------- */

@@ -6,7 +6,7 @@
 #include "cli/kube/workload/mounts.h"
 
 #include "base/base.h"
-#include "cli/kube/workload/downward.h"
+#include "cli/kube/workload/downward_api.h"
 #include "cli/kube/workload/variable_template.h"
 
 enum {

@@ -14,7 +14,7 @@
 #include "node/common/daemon.h"
 #include "node/monitor/status/offsite_report.h"
 #include "store/offsite/offsite_items.h"
-#include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_host_paths.h"
 #include "store/offsite/offsite_restore_tests.h"
 #include "store/offsite/offsite_uncovered.h"
 

@@ -9,7 +9,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/api/api.h"
-#include "node/api/backup/restore_call.h"
+#include "node/api/backup/restore_api_helpers.h"
 #include "node/backup/restore/stack_data_restores.h"
 #include "node/backup/state/offsite_state.h"
 #include "node/cluster/member/daemon_parts.h"

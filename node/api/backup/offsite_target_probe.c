@@ -11,10 +11,10 @@
 #include "node/cluster/peers/daemon_parts.h"
 #include "node/cluster/peers/forward.h"
 #include "node/common/daemon.h"
-#include "runtime/restic/restic_files.h"
+#include "runtime/restic/restic_repository_files.h"
 #include "runtime/volume/volume.h"
 #include "store/offsite/offsite_items.h"
-#include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_host_paths.h"
 #include "store/storage/storage.h"
 
 #include <sys/stat.h>

@@ -5,7 +5,7 @@
 #include "base/base.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
-#include "store/quota/disk_balance.h"
+#include "store/quota/disk_quota_remaining.h"
 #include "store/quota/quota_demand.h"
 #include "store/quota/quota_scope.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stack.usage: ask every node what its part of the stacks uses, and add that up. */
-#include "cluster/api/api_usage.h"
+#include "cluster/api/api_stack_usage.h"
 
 #include "base/base.h"
 #include "base/reason.h"
@@ -12,7 +12,7 @@
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "store/level.h"
-#include "store/quota/disk_balance.h"
+#include "store/quota/disk_quota_remaining.h"
 #include "store/quota/quota_demand.h"
 #include "store/quota/quota_scope.h"
 

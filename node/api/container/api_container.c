@@ -19,7 +19,7 @@
 #include "runtime/container/inspect/processes.h"
 #include "runtime/container/inspect/stats.h"
 #include "runtime/container/lifecycle/freeze.h"
-#include "runtime/container/lifecycle/sleep.h"
+#include "runtime/container/lifecycle/idle_sleep.h"
 #include "runtime/container/lifecycle/state.h"
 #include "runtime/container/lifecycle/update.h"
 #include "runtime/image/image.h"

@@ -7,7 +7,7 @@
 #include "base/digest.h"
 #include "base/legacy_errors.h"
 #include "base/reason.h"
-#include "node/api/container/docker_run_node.h"
+#include "node/api/container/docker_run_placement.h"
 #include "node/api/container/docker_run_reconnect.h"
 #include "node/api/deploy/compose_conflict.h"
 #include "node/api/deploy/network_count_limit.h"

@@ -10,10 +10,10 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/network/mesh/mesh.h"
-#include "node/network/mesh/routing.h"
+#include "node/network/mesh/nat_traversal.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/network/netsync.h"
-#include "runtime/net/netcheck.h"
+#include "runtime/net/node_path_measure.h"
 
 struct check_job {
     struct api_call *call;

@@ -12,7 +12,7 @@
 #include "node/common/waiters.h"
 #include "node/task/history/task_history.h"
 #include "runtime/container/inspect/log.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 
 enum {
     LOG_CHUNK_MAX = 256 << 10,

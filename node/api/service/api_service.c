@@ -8,14 +8,14 @@
 #include "node/common/daemon.h"
 #include "node/monitor/status/diagnose.h"
 #include "node/monitor/status/diagnose_jobs.h"
-#include "node/monitor/status/diagnose_lost_node.h"
+#include "node/monitor/status/diagnose_restore_advice.h"
 #include "node/monitor/status/git_describe.h"
 #include "node/monitor/status/task_condition.h"
 #include "node/task/sleep/sleep_status.h"
 #include "scheduler/placement/filter.h"
 #include "store/storage/dataset.h"
 #include "store/task/run_once.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 #include "store/task/task_summary.h"
 
 /* The whole picture: rows, and what the scheduler says of the slots that have no task. Any member

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/api/api.h"
-#include "node/api/backup/restore_call.h"
+#include "node/api/backup/restore_api_helpers.h"
 #include "node/cluster/member/daemon_parts.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"

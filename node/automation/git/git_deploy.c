@@ -4,7 +4,7 @@
 #include "base/digest.h"
 #include "base/net/hostport.h"
 #include "cluster/pki/identity.h"
-#include "node/automation/git/git_task.h"
+#include "node/automation/git/git_child_process.h"
 #include "node/cluster/member/daemon_parts.h"
 #include "node/cluster/member/propose.h"
 #include "node/security/trust/git_credentials.h"

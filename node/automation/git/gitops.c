@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "cluster/raft/consensus.h"
-#include "node/automation/git/git_task.h"
+#include "node/automation/git/git_child_process.h"
 #include "node/common/controller.h"
 #include "store/git/git_state.h"
 

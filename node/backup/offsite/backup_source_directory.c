@@ -4,15 +4,15 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/reason.h"
-#include "node/backup/state/offsite_file.h"
+#include "node/backup/state/offsite_project_file.h"
 #include "node/common/daemon.h"
-#include "node/common/storage_check_facts.h"
-#include "runtime/container/mounts/mount_probe.h"
+#include "node/common/data_loss_check_input.h"
+#include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/volume/volume.h"
-#include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_host_paths.h"
 #include "store/replication/replication.h"
 #include "store/storage/storage.h"
-#include "store/storage/storage_mark.h"
+#include "store/storage/held_data_record.h"
 
 int item_source_read(struct daemon *d, const struct offsite_item *item,
                      const struct offsite_run *good, struct item_source *ret, struct err *err)

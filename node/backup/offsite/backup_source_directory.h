@@ -13,7 +13,7 @@
 #define WHERRY_NODE_BACKUP_OFFSITE_BACKUP_SOURCE_DIRECTORY_H
 
 #include "runtime/volume/data_loss_guard.h"
-#include "store/offsite/offsite_database.h"
+#include "store/offsite/detect_database.h"
 #include "store/offsite/offsite_items.h"
 #include "store/storage/changed_project_file.h"
 

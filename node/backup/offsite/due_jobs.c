@@ -4,12 +4,12 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/network/site_certificates.h"
-#include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_host_paths.h"
 #include "store/offsite/offsite_restore_tests.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/replication/replication.h"
 #include "store/storage/storage.h"
-#include "store/storage/storage_mark.h"
+#include "store/storage/held_data_record.h"
 #include "store/store.h"
 
 #include <sys/param.h>

@@ -12,7 +12,7 @@
 #include "runtime/container/exec/attach.h"
 #include "runtime/container/exec/exec.h"
 #include "runtime/container/inspect/processes.h"
-#include "runtime/container/lifecycle/sleep.h"
+#include "runtime/container/lifecycle/idle_sleep.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -11,7 +11,7 @@
 #include "node/cluster/member/space.h"
 #include "node/common/daemon.h"
 #include "node/task/gates/volume_gate.h"
-#include "runtime/volume/volume_capture.h"
+#include "runtime/volume/backup_staging.h"
 #include "store/level.h"
 #include "store/offsite/offsite_restore_tests.h"
 

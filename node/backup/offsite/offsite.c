@@ -13,7 +13,7 @@
 #include "node/cluster/member/heartbeat.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "runtime/volume/volume_capture.h"
+#include "runtime/volume/backup_staging.h"
 
 #include <sys/param.h>
 

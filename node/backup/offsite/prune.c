@@ -8,7 +8,7 @@
  *
  * The chosen snapshots leave the ledger before they are forgotten, so a prune that is cut short
  * leaves none that looks missing. At an append-only target, they are only marked as expired, and a
- * user deletes them (cli/backup/local_prune.h).
+ * user deletes them (cli/backup/append_only_prune.h).
  */
 #include "base/base.h"
 #include "base/reason.h"

@@ -11,7 +11,7 @@
 #include "node/backup/offsite/repository_damage.h"
 #include "node/backup/offsite/rescue_target.h"
 #include "node/common/daemon.h"
-#include "runtime/volume/volume_capture.h"
+#include "runtime/volume/backup_staging.h"
 
 enum {
     FILE_BYTES = 4096, /* that a file takes beyond its size */

@@ -13,7 +13,7 @@
 #include "base/reason.h"
 #include "base/time/clock.h"
 #include "node/backup/offsite/volume_capture_steps.h"
-#include "node/backup/offsite/writing_tasks.h"
+#include "node/backup/offsite/dump_tasks.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"

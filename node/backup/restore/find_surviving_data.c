@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/log.h"
-#include "node/backup/restore/restore_work.h"
-#include "node/backup/state/offsite_file.h"
+#include "node/backup/restore/restore_disk_steps.h"
+#include "node/backup/state/offsite_project_file.h"
 #include "node/cluster/member/controller_propose.h"
 #include "node/common/daemon.h"
 #include "runtime/drbd/drbd_copy.h"

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "store/offsite/offsite_images.h"
 #include "store/offsite/offsite_items.h"
-#include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_host_paths.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/storage/changed_project_file.h"
 #include "store/storage/dataset.h"

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "runtime/image/image_fileset.h"
-#include "runtime/image/image_layout.h"
+#include "runtime/image/image_oci_layout.h"
 
 static bool on_progress(void *cancel, const char *text)
 {

@@ -18,7 +18,7 @@
 #include "store/level.h"
 #include "store/offsite/restored_cluster.h"
 #include "store/quota/quota_demand.h"
-#include "store/quota/quota_room.h"
+#include "store/quota/room_to_move_task.h"
 #include "store/task/run_once.h"
 
 struct leader {

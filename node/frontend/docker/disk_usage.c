@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `docker system df`, of all nodes that are up. An image counts once, however many have it. */
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/common/swarm_json.h"
+#include "node/frontend/docker/common/typed_json.h"
 #include "node/frontend/docker/container/container.h"
 #include "node/frontend/docker/image/images.h"
 #include "node/frontend/docker/swarm/volumes.h"

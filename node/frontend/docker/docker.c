@@ -4,8 +4,8 @@
 #include "base/fs/file.h"
 #include "base/log.h"
 #include "node/frontend/docker/common/internal.h"
-#include "node/frontend/docker/common/task_images.h"
-#include "node/frontend/web/server_name.h"
+#include "node/frontend/docker/common/task_image_cache.h"
+#include "node/frontend/web/server_names_and_cert.h"
 #include "node/task/docker_socket.h"
 
 #include <errno.h>

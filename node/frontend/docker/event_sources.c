@@ -8,7 +8,7 @@
 #include "base/reason.h"
 #include "node/frontend/docker/common/swarm_id.h"
 #include "node/frontend/docker/container/container.h"
-#include "node/frontend/docker/image/catalog.h"
+#include "node/frontend/docker/image/cluster_images.h"
 #include "node/frontend/docker/swarm/networks.h"
 
 #include <signal.h>

@@ -4,8 +4,8 @@
 #include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/frontend/docker/common/swarm_json.h"
-#include "node/frontend/docker/image/catalog.h"
+#include "node/frontend/docker/common/typed_json.h"
+#include "node/frontend/docker/image/cluster_images.h"
 #include "runtime/runtime.h"
 #include "scheduler/placement/filter.h"
 

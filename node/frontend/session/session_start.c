@@ -9,7 +9,7 @@
 #include "runtime/container/container.h"
 #include "runtime/container/exec/attach.h"
 #include "runtime/container/exec/exec.h"
-#include "runtime/container/lifecycle/sleep.h"
+#include "runtime/container/lifecycle/idle_sleep.h"
 
 #include <unistd.h>
 

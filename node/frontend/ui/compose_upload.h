@@ -3,7 +3,7 @@
  * compose_upload - plans or deploys Compose files that callers send as text.
  *
  * The daemon does not parse them itself. It starts its own binary as `wherry pasted`, which enters
- * a sandbox with the caller's files (cli/compose_upload.c) and then calls this node like any remote
+ * a sandbox with the caller's files (cli/web_ui_deploy.c) and then calls this node like any remote
  * command line, with the caller's token. So the messages and permission checks are the same as for
  * `wherry deploy`. Loop thread.
  */

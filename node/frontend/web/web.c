@@ -16,7 +16,7 @@
 #include "node/frontend/web/csrf.h"
 #include "node/frontend/web/git_webhook.h"
 #include "node/frontend/web/required_fields.h"
-#include "node/frontend/web/server_name.h"
+#include "node/frontend/web/server_names_and_cert.h"
 #include "node/security/auth/rights.h"
 #include "node/security/auth/unix_user.h"
 

@@ -4,7 +4,7 @@
 #include "node/image/local/blob_patch_internal.h"
 
 #include "base/base.h"
-#include "base/delta/chunks.h"
+#include "base/delta/chunk_matching.h"
 #include "base/delta/gzip_tokens.h"
 #include "node/image/local/blobs_get.h"
 #include "runtime/image/image_gzip_tokens.h"

@@ -2,7 +2,7 @@
 #include "node/image/local/blobs.h"
 
 #include "base/base.h"
-#include "base/delta/chunks.h"
+#include "base/delta/chunk_matching.h"
 #include "base/delta/gzip_tokens.h"
 #include "node/cluster/peers/exchange.h"
 #include "node/common/daemon.h"

@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "cluster/api/api_project_files.h"
 #include "node/common/daemon.h"
-#include "node/common/volume_files.h"
+#include "node/common/volume_deployed_files.h"
 #include "runtime/image/image_fileset.h"
 
 static void add_digest(struct fileset_sync *care, const char *digest)

@@ -11,7 +11,7 @@
 #include "runtime/builder/builder.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
-#include "runtime/image/image_catalog.h"
+#include "runtime/image/image_pushed_catalog.h"
 #include "store/spec/pre_start.h"
 
 enum {

@@ -15,7 +15,7 @@
 #include "node/image/local/daemon_parts.h"
 #include "node/image/registry/blob_holders.h"
 #include "runtime/image/image_adopt_pushed.h"
-#include "runtime/image/image_catalog.h"
+#include "runtime/image/image_pushed_catalog.h"
 #include "store/level.h"
 
 enum {

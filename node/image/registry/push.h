@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * push - the handlers of cluster/api/api_push.h. The registry's protocol
+ * push - the handlers of cluster/api/api_builtin_registry.h. The registry's protocol
  * (node/frontend/oci_registry/oci.h) and `wherry image upload` both end here. Loop thread.
  */
 #ifndef WHERRY_NODE_IMAGE_REGISTRY_PUSH_H

@@ -14,7 +14,7 @@
 #include "node/image/registry/blob_holders.h"
 #include "node/image/registry/push.h"
 #include "runtime/image/image_adopt_pushed.h"
-#include "runtime/image/image_catalog.h"
+#include "runtime/image/image_pushed_catalog.h"
 #include "store/offsite/restored_cluster.h"
 #include "store/spec/pre_start.h"
 

@@ -3,7 +3,7 @@
 #include "node/image/registry/push.h"
 
 #include "base/base.h"
-#include "base/delta/chunks.h"
+#include "base/delta/chunk_matching.h"
 #include "base/digest.h"
 #include "node/cluster/call/call.h"
 #include "node/common/daemon.h"

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/legacy_errors.h"
 #include "base/reason.h"
-#include "base/text/shorten.h"
+#include "base/text/shorten_message.h"
 #include "base/time/zone.h"
 #include "node/monitor/status/diagnose.h"
 

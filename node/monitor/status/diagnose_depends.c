@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "node/monitor/status/diagnose_jobs.h"
 #include "store/spec/lifecycle.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 
 static const struct service *find_service(const struct view *view, const char *stack,
                                           const char *name)

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "cluster/api/api_usage.h"
+#include "cluster/api/api_stack_usage.h"
 #include "node/monitor/status/diagnose.h"
-#include "store/quota/disk_balance.h"
+#include "store/quota/disk_quota_remaining.h"
 #include "store/store.h"
 
 enum {

@@ -8,7 +8,7 @@
 #include "node/monitor/status/diagnose_restores.h"
 #include "node/monitor/status/offsite_report.h"
 #include "node/security/auth/rights.h"
-#include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_host_paths.h"
 #include "store/offsite/offsite_restore_tests.h"
 #include "store/offsite/offsite_uncovered.h"
 

@@ -6,7 +6,7 @@
 #include "base/reason.h"
 #include "node/monitor/status/diagnose_autoscale.h"
 #include "node/monitor/status/diagnose_depends.h"
-#include "node/monitor/status/diagnose_files.h"
+#include "node/monitor/status/diagnose_project_files.h"
 #include "node/monitor/status/diagnose_jobs.h"
 #include "node/monitor/status/diagnose_os_image.h"
 #include "node/monitor/status/diagnose_replica_volumes.h"
@@ -18,7 +18,7 @@
 #include "store/storage/dataset.h"
 #include "store/task/held_task.h"
 #include "store/task/run_once.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 #include "store/task/task_summary.h"
 
 /* One service, looked at. */

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/monitor/status/diagnose.h"
-#include "node/network/mesh/routing.h"
+#include "node/network/mesh/nat_traversal.h"
 
 static char *advise(const char *self, const struct routing_tunnel *t)
 {

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/list.h"
 #include "node/security/auth/rights.h"
-#include "store/offsite/offsite_advice.h"
-#include "store/offsite/offsite_paths.h"
+#include "store/offsite/database_backup_advice.h"
+#include "store/offsite/offsite_host_paths.h"
 #include "store/offsite/offsite_restore_tests.h"
 
 enum {

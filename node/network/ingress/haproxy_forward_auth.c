@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "node/network/ingress/haproxy_config.h"
-#include "runtime/container/lifecycle/sleep.h"
+#include "runtime/container/lifecycle/idle_sleep.h"
 #include "store/network/forward_auth.h"
 
 #include <ctype.h>

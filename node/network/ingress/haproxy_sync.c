@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
-#include "node/network/ingress/auth_routes.h"
+#include "node/network/ingress/forward_auth_routes.h"
 #include "node/network/ingress/haproxy_error_response.h"
 #include "node/network/ingress/haproxy_forward_auth.h"
 #include "node/network/ingress/haproxy_retry_relay.h"

@@ -15,7 +15,7 @@
 #define WHERRY_NODE_NETWORK_INGRESS_HAPROXY_SYNC_H
 
 #include "node/network/ingress/haproxy.h"
-#include "node/network/ingress/haproxy_usage.h"
+#include "node/network/ingress/haproxy_request_counts.h"
 
 enum haproxy_map {
     /* Maps are updated in this order. The first two must know a new route before the other maps

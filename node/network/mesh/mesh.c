@@ -12,7 +12,7 @@
 #include "node/cluster/peers/daemon_parts.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/network/mesh/routing.h"
+#include "node/network/mesh/nat_traversal.h"
 
 enum {
     POLL_FAST_MS = 250, /* while a handshake is expected at any moment */

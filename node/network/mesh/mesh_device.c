@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/network/mesh/routing.h"
+#include "node/network/mesh/nat_traversal.h"
 #include "runtime/net/host_routes.h"
 #include "runtime/net/netname.h"
 

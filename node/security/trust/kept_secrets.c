@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/text/random_word.h"
-#include "base/text/secret_randomness.h"
+#include "base/text/helm_generated_secrets.h"
 #include "node/common/daemon.h"
 #include "node/security/trust/contents.h"
 #include "node/security/trust/daemon_parts.h"

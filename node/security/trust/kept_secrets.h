@@ -10,7 +10,7 @@
  *   value, if the stored text has a random word of the same length after the same characters.
  *
  * The reader of Kubernetes manifests can only guess which secrets to mark, and names them NAME.KEY.
- * Such a secret is kept only if its value looks randomly generated (base/text/secret_randomness.h).
+ * Such a secret is kept only if its value looks randomly generated (base/text/helm_generated_secrets.h).
  * This test applies to every name with a dot, unless the request has `kept_by_user`, which a client
  * of release 0.10.0 never sets.
  *

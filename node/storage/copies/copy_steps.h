@@ -17,7 +17,7 @@
  * on the device or the file system. A "stamp" is a counter, on the disk and in the row, which shows
  * that a disk went back to a snapshot. The "permit" lets a primary write without its peer. A
  * "conversion" turns an ordinary volume into a replicated one, or back, by copying its files
- * (runtime/drbd/conversion.h).
+ * (runtime/drbd/volume_conversion.h).
  *
  * Call copy_step_observe(), copy_step_next() and copy_step_begin(). Then take the step, and call
  * copy_step_succeeded() if it has worked.

@@ -11,7 +11,7 @@
 
 #include "base/err.h"
 #include "node/storage/copies/copy_steps.h"
-#include "runtime/drbd/conversion.h"
+#include "runtime/drbd/volume_conversion.h"
 #include "runtime/drbd/drbd.h"
 #include "store/replication/replication_size.h"
 

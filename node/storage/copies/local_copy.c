@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
-#include "base/tree/tree_passes.h"
+#include "base/tree/copy_catch_up.h"
 #include "cluster/pki/identity.h"
 #include "cluster/pki/node_pair_secret.h"
 #include "node/cluster/member/daemon_parts.h"

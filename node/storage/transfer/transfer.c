@@ -5,7 +5,7 @@
 #include "base/digest.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "base/tree/tree_passes.h"
+#include "base/tree/copy_catch_up.h"
 #include "base/tree/tree_writer.h"
 #include "node/cluster/peers/exchange.h"
 #include "node/storage/transfer/transfer_source.h"

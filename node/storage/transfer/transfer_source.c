@@ -7,14 +7,14 @@
 #include "cluster/rpc/wire.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/storage_check_facts.h"
+#include "node/common/data_loss_check_input.h"
 #include "runtime/common/tree_size.h"
 #include "runtime/drbd/old_copy.h"
 #include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/old_data.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_replace.h"
-#include "store/storage/storage_mark.h"
+#include "store/storage/held_data_record.h"
 
 enum {
     PIECE_BYTES = 512 << 10,

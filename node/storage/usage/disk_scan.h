@@ -14,7 +14,7 @@
 #define WHERRY_NODE_STORAGE_USAGE_DISK_SCAN_H
 
 #include "runtime/common/tree_size.h"
-#include "store/quota/disk_balance.h"
+#include "store/quota/disk_quota_remaining.h"
 
 struct runtime;
 

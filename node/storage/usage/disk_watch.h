@@ -12,7 +12,7 @@
 #ifndef WHERRY_NODE_STORAGE_USAGE_DISK_WATCH_H
 #define WHERRY_NODE_STORAGE_USAGE_DISK_WATCH_H
 
-#include "store/quota/disk_balance.h"
+#include "store/quota/disk_quota_remaining.h"
 
 struct daemon;
 struct disk_watch;

@@ -9,7 +9,7 @@
 #ifndef WHERRY_NODE_STORAGE_USAGE_NODE_USAGE_H
 #define WHERRY_NODE_STORAGE_USAGE_NODE_USAGE_H
 
-#include "cluster/api/api_usage.h"
+#include "cluster/api/api_stack_usage.h"
 
 struct daemon;
 

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "base/text/shorten.h"
+#include "base/text/shorten_message.h"
 #include "node/common/daemon.h"
 #include "node/task/agent/agent.h"
 #include "node/task/sleep/sleep.h"

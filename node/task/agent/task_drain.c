@@ -14,7 +14,7 @@
 #include "node/task/network/open_requests.h"
 #include "node/task/reconcile.h"
 #include "runtime/net/tcp_connections.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 
 enum {
     LEVEL_ANSWERS = 10, /* nodes below it ignore the question */

@@ -20,7 +20,7 @@
 #include "node/task/sleep/sleep.h"
 #include "node/task/sleep/sleep_status.h"
 #include "store/spec/dependencies.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 
 #include <sys/param.h>
 

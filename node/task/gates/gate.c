@@ -2,7 +2,7 @@
 #include "node/task/gates/gate.h"
 
 #include "base/base.h"
-#include "base/text/shorten.h"
+#include "base/text/shorten_message.h"
 #include "node/task/agent/agent.h"
 
 #include <stdarg.h>

@@ -10,7 +10,7 @@
 #include "node/task/gates/sidecar_gate.h"
 #include "node/task/reconcile.h"
 #include "store/spec/stops_before.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 
 /* True if @sidecar has started before @a, which is its host or another sidecar of that. */
 static bool is_earlier_sidecar(const struct agent *sidecar, const struct agent *a)

@@ -16,7 +16,7 @@
 #ifndef WHERRY_NODE_TASK_HISTORY_TASK_HISTORY_H
 #define WHERRY_NODE_TASK_HISTORY_TASK_HISTORY_H
 
-#include "node/task/history/earlier_task.h"
+#include "node/task/history/ended_task_log.h"
 
 struct agent;
 struct daemon;

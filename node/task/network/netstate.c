@@ -6,7 +6,7 @@
 #include "base/net/hostport.h"
 #include "node/common/daemon.h"
 #include "node/network/mesh/mesh.h"
-#include "node/network/mesh/routing.h"
+#include "node/network/mesh/nat_traversal.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/gates/restore_gate.h"
 #include "node/task/network/netpath.h"

@@ -14,7 +14,7 @@
 #include "node/task/network/netstate.h"
 #include "node/task/reconcile.h"
 #include "runtime/net/fastpath/fastpath.h"
-#include "runtime/net/netwatch.h"
+#include "runtime/net/net_config_watch.h"
 #include "runtime/net/network.h"
 
 #include <linux/netlink.h>

@@ -11,7 +11,7 @@
 #ifndef WHERRY_NODE_TASK_QUOTA_QUOTA_CLAIM_H
 #define WHERRY_NODE_TASK_QUOTA_QUOTA_CLAIM_H
 
-#include "node/task/quota/quota_round.h"
+#include "node/task/quota/quota_cgroup_limits.h"
 
 /* Add a claim to @change for each grant that is out of date after @round. */
 void quota_claims_make(const struct quota_round *round, struct change_quota_claim *change);

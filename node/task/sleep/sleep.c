@@ -20,7 +20,7 @@
 #include "runtime/container/exec/attach.h"
 #include "runtime/container/inspect/processes.h"
 #include "runtime/container/inspect/stats.h"
-#include "runtime/container/lifecycle/sleep.h"
+#include "runtime/container/lifecycle/idle_sleep.h"
 #include "runtime/net/listeners.h"
 #include "runtime/net/netns.h"
 #include "runtime/net/packet_hold.h"

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/fs/file.h"
-#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/mounts/hung_mount_probe.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -10,7 +10,7 @@
 #include "runtime/container/container.h"
 #include "runtime/image/image.h"
 #include "runtime/volume/volume.h"
-#include "runtime/volume/volume_adopt.h"
+#include "runtime/volume/container_dir_to_volume.h"
 #include "store/storage/host_path.h"
 
 enum {

@@ -6,7 +6,7 @@
 #include "node/task/agent/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
-#include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_host_paths.h"
 #include "store/storage/changed_project_file.h"
 #include "store/storage/per_replica.h"
 #include "store/task/held_task.h"

@@ -6,7 +6,7 @@
 #include "node/task/storage/data_watch.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/container/container.h"
-#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/image/image.h"
 
 enum {

@@ -3,7 +3,7 @@
  * watch_file_servers - notice when a file system that this node's containers mount stops
  * responding.
  *
- * The mounts of all containers are probed (runtime/container/mounts/mount_probe.h) once after the
+ * The mounts of all containers are probed (runtime/container/mounts/hung_mount_probe.h) once after the
  * daemon has started, and then every ten seconds as long as any of them is on a file server, such
  * as NFS. Loop thread.
  */

@@ -3,14 +3,14 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "base/text/shorten.h"
+#include "base/text/shorten_message.h"
 #include "node/common/daemon.h"
 #include "node/common/waiters.h"
 #include "node/task/agent/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/storage/data_watch.h"
-#include "node/task/storage/task_storage.h"
+#include "node/task/storage/task_data_loss_check.h"
 #include "runtime/container/mounts/mount_replaced.h"
 #include "store/storage/host_path.h"
 

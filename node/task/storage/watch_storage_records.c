@@ -6,7 +6,7 @@
 #include "node/common/daemon.h"
 #include "node/task/storage/data_watch.h"
 #include "node/task/storage/storage_record_sync.h"
-#include "node/task/storage/task_storage.h"
+#include "node/task/storage/task_data_loss_check.h"
 #include "store/storage/storage.h"
 
 #include <sys/inotify.h>

@@ -5,9 +5,9 @@
 #include "base/time/clock.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/container/container.h"
-#include "runtime/container/lifecycle/sleep.h"
+#include "runtime/container/lifecycle/idle_sleep.h"
 #include "runtime/container/oci/vm_guest.h"
-#include "runtime/net/netdial.h"
+#include "runtime/net/dial_local_port.h"
 #include "runtime/net/netns.h"
 
 #include <errno.h>

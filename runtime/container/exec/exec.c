@@ -10,7 +10,7 @@
 #include "runtime/container/container.h"
 #include "runtime/container/exec/exec_process.h"
 #include "runtime/container/lifecycle/shim_answer.h"
-#include "runtime/container/lifecycle/sleep.h"
+#include "runtime/container/lifecycle/idle_sleep.h"
 #include "runtime/container/mounts/container_root.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/image/image.h"

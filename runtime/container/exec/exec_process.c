@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/container_options.h"
-#include "base/container/option_forms.h"
+#include "base/container/option_syntax.h"
 #include "base/fs/file.h"
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/device.h"

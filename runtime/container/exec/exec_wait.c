@@ -9,7 +9,7 @@
 #include "runtime/container/container.h"
 #include "runtime/container/exec/exec.h"
 #include "runtime/container/exec/exec_process.h"
-#include "runtime/container/lifecycle/sleep.h"
+#include "runtime/container/lifecycle/idle_sleep.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/image/image.h"
 #include "runtime/shim/protocol.h"

@@ -6,7 +6,7 @@
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
-#include "runtime/container/lifecycle/sleep.h"
+#include "runtime/container/lifecycle/idle_sleep.h"
 #include "runtime/container/oci/vm_guest.h"
 
 #include <time.h>

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/open_inside.h"
 #include "runtime/container/mounts/container_root.h"
-#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/mounts/hung_mount_probe.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -9,7 +9,7 @@
 #include "runtime/cri/container/status.h"
 #include "runtime/cri/image/images.h"
 #include "runtime/cri/pod/record_file.h"
-#include "runtime/cri/pod/sandbox_addresses.h"
+#include "runtime/cri/pod/gvisor_addresses.h"
 #include "runtime/cri/pod/table.h"
 #include "runtime/image/image.h"
 

@@ -4,7 +4,7 @@
 #include "base/fs/file.h"
 #include "base/fs/path_normalize.h"
 #include "runtime/bundle/container_spec.h"
-#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/cri/container/config.h"
 

@@ -10,7 +10,7 @@
 #include "runtime/cri/cni/cni_config.h"
 #include "runtime/cri/container/lifecycle.h"
 #include "runtime/cri/pod/record_file.h"
-#include "runtime/cri/pod/sandbox_addresses.h"
+#include "runtime/cri/pod/gvisor_addresses.h"
 #include "runtime/cri/pod/sandbox_config.h"
 #include "runtime/cri/pod/sandbox_files.h"
 #include "runtime/cri/pod/sandbox_network.h"

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/time/clock.h"
-#include "runtime/cri/stream/upgrade.h"
+#include "runtime/cri/stream/http_upgrade.h"
 
 #include <errno.h>
 #include <sys/socket.h>

@@ -5,7 +5,7 @@
 #include "runtime/container/exec/dial.h"
 #include "runtime/cri/common/cri.h"
 #include "runtime/cri/pod/pods.h"
-#include "runtime/net/netdial.h"
+#include "runtime/net/dial_local_port.h"
 #include "runtime/net/netns.h"
 
 #include <errno.h>

@@ -6,8 +6,8 @@
 #include "runtime/cri/stream/client.h"
 #include "runtime/cri/stream/shim_connection.h"
 #include "runtime/cri/stream/terminal_size.h"
-#include "runtime/cri/stream/tickets.h"
-#include "runtime/cri/stream/upgrade.h"
+#include "runtime/cri/stream/pending_requests.h"
+#include "runtime/cri/stream/http_upgrade.h"
 
 enum {
     INPUT_BYTES = 64 << 10, /* the client is not read while more than this waits */

@@ -8,7 +8,7 @@
 #include "runtime/cri/stream/port_forward.h"
 #include "runtime/cri/stream/remote_command.h"
 #include "runtime/cri/stream/stream_server.h"
-#include "runtime/cri/stream/tickets.h"
+#include "runtime/cri/stream/pending_requests.h"
 
 enum {
     COMMAND_MAX_BYTES = 1 << 20, /* with a pointer and a 0 for each word, as the kernel counts */

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "runtime/net/fastpath/flow.h"
-#include "runtime/net/fastpath/flow_code_wireguard.h"
+#include "runtime/net/fastpath/flow_bpf_code_wireguard.h"
 #include "runtime/net/fastpath/flow_conntrack.h"
 #include "runtime/net/fastpath/flow_programs.h"
 #include "runtime/net/fastpath/tc_hooks.h"

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "runtime/net/fastpath/flow.h"
-#include "runtime/net/fastpath/flow_code.h"
-#include "runtime/net/fastpath/flow_code_wireguard.h"
+#include "runtime/net/fastpath/flow_bpf_code.h"
+#include "runtime/net/fastpath/flow_bpf_code_wireguard.h"
 
 #include <errno.h>
 #include <sys/mman.h>

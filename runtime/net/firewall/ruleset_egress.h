@@ -30,7 +30,7 @@
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_RULESET_EGRESS_H
 #define WHERRY_RUNTIME_NET_FIREWALL_RULESET_EGRESS_H
 
-#include "runtime/net/egress/egress_answers.h"
+#include "runtime/net/egress/egress_dns_answers.h"
 
 struct nft_batch;
 struct nftnl_rule;

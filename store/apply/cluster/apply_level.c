@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The level of changes that all members know. */
 #include "store/apply/apply.h"
-#include "store/apply/kept_names.h"
+#include "store/apply/reserved_names.h"
 #include "store/level.h"
 #include "store/resource_owner.h"
 

@@ -10,10 +10,10 @@
 #include "base/container/device_request.h"
 #include "base/digest.h"
 #include "base/reason.h"
-#include "store/apply/cluster/saved_labels.h"
+#include "store/apply/cluster/saved_node_labels.h"
 #include "store/apply/offsite/apply_offsite.h"
 #include "store/apply/refound/surviving_data.h"
-#include "store/apply/storage/storage_marks.h"
+#include "store/apply/storage/held_data_marks.h"
 #include "store/node/node_labels.h"
 #include "store/replication/replication.h"
 

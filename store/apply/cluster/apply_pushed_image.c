@@ -3,7 +3,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
-#include "store/apply/kept_names.h"
+#include "store/apply/reserved_names.h"
 
 void store_pushed(struct store *store, const char *prefix, struct pushed **ret_rows, size_t *ret_n)
 {

@@ -22,7 +22,7 @@ int offsite_schedule_check(const char *schedule, struct err *err);
 /* Fail if spec->backup is invalid. @object names the service in the message. */
 int backup_spec_validate(const struct spec *spec, const char *object, struct err *err);
 
-/* Empty each target's ledger (store/offsite/offsite_ledger.h), the record of the backups that it
+/* Empty each target's ledger (store/offsite/expected_snapshots.h), the record of the backups that it
  * should contain. Call this for a restored state, because the old cluster may have pruned backups
  * after it saved the state. */
 void offsite_targets_clear_ledgers(struct apply *apply);

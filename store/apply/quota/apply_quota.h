@@ -15,7 +15,7 @@
 struct quota_gate {
     const char *stack;
     /* The quotas that cover the stack. The last quota has no ID if it stands for the default limits
-     * of store/quota/quota_shares.h. */
+     * of store/quota/cluster_resource_limits.h. */
     struct quota_cover cover;
     struct quota_amounts before[QUOTA_COVER_MAX + 1]; /* the demand on each quota beforehand */
 };

@@ -5,7 +5,7 @@
 
 #include "base/base.h"
 #include "store/apply/storage/apply_host_path.h"
-#include "store/apply/storage/storage_marks.h"
+#include "store/apply/storage/held_data_marks.h"
 #include "store/offsite/offsite_images.h"
 #include "store/offsite/offsite_items.h"
 #include "store/offsite/restored_cluster.h"

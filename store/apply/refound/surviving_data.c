@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "store/apply/refound/refound_offsite.h"
 #include "store/apply/storage/apply_replication.h"
-#include "store/apply/storage/storage_marks.h"
+#include "store/apply/storage/held_data_marks.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/offsite/restored_cluster.h"
 #include "store/replication/replication.h"

@@ -8,7 +8,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/reason.h"
-#include "store/apply/kept_names.h"
+#include "store/apply/reserved_names.h"
 #include "store/level.h"
 #include "store/resource_owner.h"
 

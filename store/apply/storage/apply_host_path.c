@@ -4,11 +4,11 @@
 #include "base/base.h"
 #include "base/fs/fileset.h"
 #include "base/reason.h"
-#include "store/apply/storage/storage_marks.h"
+#include "store/apply/storage/held_data_marks.h"
 #include "store/level.h"
 #include "store/storage/path_writers.h"
 #include "store/storage/storage.h"
-#include "store/storage/storage_mark.h"
+#include "store/storage/held_data_record.h"
 
 /* The row of the clean @path; a new one has no id yet. */
 static struct host_path load(struct apply *apply, const char *path)

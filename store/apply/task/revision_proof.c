@@ -5,7 +5,7 @@
 #include "store/level.h"
 #include "store/task/run_once.h"
 #include "store/task/task_serving.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 
 #include <sys/param.h>
 

@@ -13,7 +13,7 @@
 #include "runtime/container/container.h"
 #include "runtime/container/inspect/stats.h"
 #include "runtime/container/lifecycle/init_container_step.h"
-#include "runtime/container/lifecycle/machine_stop.h"
+#include "runtime/container/lifecycle/host_shutdown.h"
 #include "runtime/container/lifecycle/update.h"
 #include "runtime/container/mounts/mount_replaced.h"
 #include "runtime/container/mounts/subpath.h"

@@ -12,7 +12,7 @@
 #include "runtime/drbd/old_copy.h"
 #include "runtime/volume/directory_probe.h"
 #include "runtime/volume/volume.h"
-#include "runtime/volume/volume_adopt.h"
+#include "runtime/volume/container_dir_to_volume.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -4,7 +4,7 @@
 #include "base/fs/file.h"
 #include "coordinator.h"
 #include "runtime/container/container.h"
-#include "runtime/container/lifecycle/machine_stop.h"
+#include "runtime/container/lifecycle/host_shutdown.h"
 
 #include <signal.h>
 #include <unistd.h>

@@ -7,7 +7,7 @@
 
 #include "runtime/container/container.h"
 #include "runtime/container/lifecycle/freeze.h"
-#include "runtime/container/lifecycle/sleep.h"
+#include "runtime/container/lifecycle/idle_sleep.h"
 #include "runtime/net/packet_hold.h"
 #include "runtime/net/traffic_watch.h"
 

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/base.h"
-#include "base/delta/chunks.h"
+#include "base/delta/chunk_matching.h"
 
 enum {
     SIZE = 1 << 20,

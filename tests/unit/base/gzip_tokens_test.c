@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/base.h"
-#include "base/delta/chunks.h"
+#include "base/delta/chunk_matching.h"
 #include "base/delta/gzip_tokens.h"
 
 #define NUMBERS "seq 1 7 9000000"

@@ -4,8 +4,8 @@
 #include "runtime/cri/stream/client.h"
 #include "runtime/cri/stream/stream_server.h"
 #include "runtime/cri/stream/terminal_size.h"
-#include "runtime/cri/stream/tickets.h"
-#include "runtime/cri/stream/upgrade.h"
+#include "runtime/cri/stream/pending_requests.h"
+#include "runtime/cri/stream/http_upgrade.h"
 
 #include <arpa/inet.h>
 #include <setjmp.h>

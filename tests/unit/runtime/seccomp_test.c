@@ -4,7 +4,7 @@
  */
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "base/container/option_forms.h"
+#include "base/container/option_syntax.h"
 #include "base/err.h"
 #include "base/mem.h"
 #include "base/text/base64.h"

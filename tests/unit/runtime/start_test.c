@@ -3,7 +3,7 @@
 #include "tests/unit/runtime/runtime_lab.h"
 
 #include "runtime/common/cgroup.h"
-#include "runtime/common/cgroup_warm.h"
+#include "runtime/common/cgroup_move_warmup.h"
 #include "runtime/container/oci/oci.h"
 
 #include <dirent.h>

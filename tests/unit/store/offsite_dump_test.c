@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which restore command a dump gets. tests/e2e/backups runs them against real databases. */
-#include "store/offsite/offsite_dump.h"
+#include "store/offsite/dump_load_command.h"
 
 #include "base/base.h"
 

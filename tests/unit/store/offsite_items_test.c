@@ -2,9 +2,9 @@
 /* What there is to back up. */
 #include "tests/unit/store/offsite_world.h"
 
-#include "store/offsite/offsite_database.h"
+#include "store/offsite/detect_database.h"
 #include "store/offsite/offsite_items.h"
-#include "store/offsite/offsite_paths.h"
+#include "store/offsite/offsite_host_paths.h"
 #include "store/storage/changed_project_file.h"
 #include "store/storage/slot_data.h"
 

@@ -4,7 +4,7 @@
 #include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/container/container.h"
-#include "node/frontend/docker/image/catalog.h"
+#include "node/frontend/docker/image/cluster_images.h"
 #include "node/frontend/docker/image/commit_changes.h"
 #include "store/level.h"
 

@@ -11,7 +11,7 @@
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_CONTAINER_H
 
 #include "node/frontend/docker/common/find_container.h"
-#include "node/frontend/docker/common/swarm_json.h"
+#include "node/frontend/docker/common/typed_json.h"
 
 /* Go through a JSON list, which may be NULL. */
 #define JSON_EACH(item, list)                                                                      \

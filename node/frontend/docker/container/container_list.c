@@ -2,7 +2,7 @@
 /* GET /containers/json. Rows and filters are made from what inspect shows. */
 #include "node/frontend/docker/common/filters.h"
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/common/task_images.h"
+#include "node/frontend/docker/common/task_image_cache.h"
 #include "node/frontend/docker/container/container.h"
 #include "node/frontend/docker/container/task_config.h"
 

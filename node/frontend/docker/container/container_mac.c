@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/frontend/docker/container/container_mac.h"
 
-#include "node/frontend/docker/common/swarm_json.h"
+#include "node/frontend/docker/common/typed_json.h"
 #include "runtime/net/netname.h"
 #include "store/level.h"
 

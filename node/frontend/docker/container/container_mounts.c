@@ -3,7 +3,7 @@
 #include "base/digest.h"
 #include "base/fs/path_normalize.h"
 #include "base/list.h"
-#include "node/api/container/docker_run_node.h"
+#include "node/api/container/docker_run_placement.h"
 #include "node/common/daemon.h"
 #include "node/frontend/docker/container/container.h"
 #include "node/task/storage/slot_mounts.h"

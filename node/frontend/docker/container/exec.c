@@ -6,7 +6,7 @@
 #include "node/frontend/docker/common/events.h"
 #include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/common/swarm_json.h"
+#include "node/frontend/docker/common/typed_json.h"
 #include "node/frontend/docker/container/stream_relay.h"
 
 enum {

@@ -2,7 +2,7 @@
 /* `docker load` and `docker save`. */
 #include "node/frontend/docker/common/events.h"
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/image/catalog.h"
+#include "node/frontend/docker/image/cluster_images.h"
 
 static void loaded(struct docker_request *q)
 {

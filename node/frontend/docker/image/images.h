@@ -5,7 +5,7 @@
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_IMAGE_IMAGES_H
 #define WHERRY_NODE_FRONTEND_DOCKER_IMAGE_IMAGES_H
 
-#include "node/frontend/docker/image/catalog.h"
+#include "node/frontend/docker/image/cluster_images.h"
 
 /* Return the entries of GET /images/json that pass q->filters, newest first, as a new JSON array.
  * Call docker_catalog_describe() (catalog.h) on @q first. If a filter is invalid, answer @q with an

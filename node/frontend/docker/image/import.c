@@ -2,7 +2,7 @@
 #include "node/frontend/docker/image/import.h"
 
 #include "node/frontend/docker/common/events.h"
-#include "node/frontend/docker/image/catalog.h"
+#include "node/frontend/docker/image/cluster_images.h"
 #include "node/frontend/docker/image/commit_changes.h"
 
 static void answer(struct docker_request *q)

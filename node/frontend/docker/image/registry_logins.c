@@ -7,7 +7,7 @@
 #include "node/common/job_pools.h"
 #include "node/frontend/docker/common/events.h"
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/image/catalog.h"
+#include "node/frontend/docker/image/cluster_images.h"
 #include "node/frontend/docker/image/import.h"
 #include "runtime/common/registry.h"
 #include "runtime/image/format/image_name.h"

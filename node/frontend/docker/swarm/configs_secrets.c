@@ -5,7 +5,7 @@
 #include "node/frontend/docker/common/filters.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/frontend/docker/common/swarm_json.h"
+#include "node/frontend/docker/common/typed_json.h"
 #include "node/frontend/docker/swarm/in_use_check.h"
 #include "node/frontend/docker/swarm/networks.h"
 #include "node/security/trust/contents.h"

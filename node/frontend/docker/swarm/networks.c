@@ -6,7 +6,7 @@
 #include "node/frontend/docker/common/find_container.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/frontend/docker/common/swarm_json.h"
+#include "node/frontend/docker/common/typed_json.h"
 #include "node/frontend/docker/container/container_mac.h"
 #include "node/frontend/docker/swarm/in_use_check.h"
 #include "store/network/network_gateway.h"

@@ -9,7 +9,7 @@
 #include "node/frontend/docker/swarm/networks.h"
 #include "node/frontend/docker/swarm/swarm_spec.h"
 #include "scheduler/scheduler.h"
-#include "store/task/task_standing.h"
+#include "store/task/task_outdated.h"
 #include "store/task/task_summary.h"
 
 struct listing {

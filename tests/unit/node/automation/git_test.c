@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 #include "cli/git/submodule_url.h"
-#include "node/automation/git/git_listing.h"
+#include "node/automation/git/git_ls_remote.h"
 #include "store/apply/refound/refound.h"
 #include "store/git/git_state.h"
 

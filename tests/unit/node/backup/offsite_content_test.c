@@ -2,7 +2,7 @@
 /* Images, file sets and changed files are saved, lost, and brought back. */
 #include "base/base.h"
 #include "cli/common/files_scan.h"
-#include "node/backup/state/offsite_file.h"
+#include "node/backup/state/offsite_project_file.h"
 #include "node/backup/state/offsite_image.h"
 #include "runtime/image/image_fileset.h"
 #include "runtime/image/image_upload.h"

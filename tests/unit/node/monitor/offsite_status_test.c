@@ -4,13 +4,13 @@
 
 #include "node/frontend/web/metrics_offsite.h"
 #include "node/monitor/status/diagnose.h"
-#include "node/monitor/status/diagnose_lost_node.h"
+#include "node/monitor/status/diagnose_restore_advice.h"
 #include "node/monitor/status/diagnose_offsite.h"
 #include "node/monitor/status/offsite_report.h"
 #include "node/plan/backup_plan.h"
 #include "node/security/auth/rights.h"
-#include "store/offsite/offsite_advice.h"
-#include "store/offsite/offsite_dump.h"
+#include "store/offsite/database_backup_advice.h"
+#include "store/offsite/dump_load_command.h"
 
 #define HOUR_MS (3600 * 1000LL)
 #define DAY_MS  (24 * HOUR_MS)

@@ -7,7 +7,7 @@
 #include "store/apply/refound/refound.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/storage/dataset.h"
-#include "store/storage/storage_mark.h"
+#include "store/storage/held_data_record.h"
 
 #define DL           "/srv/dl"
 #define MEDIA        "/mnt/media"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lists that have no order in a Compose file are no change when they stand in another one. */
-#include "node/plan/stable_order.h"
+#include "node/plan/stable_list_order.h"
 
 #include "base/buf.h"
 #include "base/mem.h"

@@ -21,7 +21,7 @@
 #include "base/reason.h"
 #include "base/time/clock.h"
 #include "node/task/storage/volume_hold.h"
-#include "runtime/container/lifecycle/sleep.h"
+#include "runtime/container/lifecycle/idle_sleep.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/resource/volume_move_restore.h"
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "cli/common/restore_follow.h"
+#include "cli/resource/volume_across_nodes.h"
+#include "cli/resource/volume_move_legacy.h"
+#include "cli/resource/volume_replicated.h"
+#include "cli/service/rollout.h"
+
+enum {
+    SERVICES_MS = 5 * 60 * 1000,
+};
+
+static int await_restart(struct cli *cli, const struct restore_list_reply *done, int64_t timeout_ms,
+                         struct err *err)
+{
+    const struct rollout_request services = {.filter = "",
+                                             .names = (const char *const *)done->services,
+                                             .names_n = done->services_n,
+                                             .timeout_ms = timeout_ms,
+                                             .what = "The start"};
+    return done->services_n > 0 ? rollout_wait(cli, &services, err) : 0;
+}
+
+int volume_await_replacement(struct cli *cli, struct restore_list_reply *started, struct err *err)
+{
+    if (restore_await(cli, started, SERVICES_MS, stderr, err) < 0)
+        return err->code;
+    return await_restart(cli, started, SERVICES_MS, err);
+}
+
+bool volume_replace_by_cluster(struct cli *cli, const struct volume_replace_request *request,
+                               int *ret_code, struct err *err)
+{
+    cleanup_of(restore_list_reply) struct restore_list_reply reply = {0};
+    struct err why = {0};
+    const int rv = cli_call(cli, "volume.replace", request, &reply, &why);
+    if (rv == 0 ? reply.restores_n == 0
+                : rv == ERR_UNAVAILABLE || why.reason == REASON_UNKNOWN_METHOD)
+        return false;
+    *ret_code = rv < 0 ? err_set_from(err, &why, rv, "%s", why.msg)
+                       : volume_await_replacement(cli, &reply, err);
+    return true;
+}
+
+/* --- move ------------------------------------------------------------------------------------- */
+
+/* The other volumes of a stopped service do not come along. */
+static void warn_of_siblings(struct cli *cli, char *name, const char *moved, const char *to)
+{
+    cleanup_of(service_info) struct service_info service = {0};
+    struct err ignored;
+    if (cli_call(cli, "service.inspect", &(struct name_request){.name = name}, &service, &ignored) <
+            0 ||
+        mode_is_global(service.spec.mode))
+        return;
+    for (size_t i = 0; i < service.spec.mounts_n; i++) {
+        const struct mount_spec *mount = &service.spec.mounts[i];
+        cleanup_of(volume_info) struct volume_info other = {0};
+        if (mount->kind == MOUNT_VOLUME && !str_equal(mount->source, moved) &&
+            volume_locate(cli, str_or_empty(mount->source), &other) && other.home &&
+            !str_equal(other.node, to))
+            cli_warn("%s also mounts volume %s, which is on %s, and cannot start until you run "
+                     "'wherry volume move %s %s'",
+                     name, other.name, other.node, other.name, to);
+    }
+}
+
+static void tell_moved(struct cli *cli, const char *name, const char *from, const char *to)
+{
+    cleanup_of(volume_info) struct volume_info volume = {0};
+    printf("Volume %s is now on %s. The old copy is still on %s: run 'wherry volume rm --node "
+           "%s %s' to remove it.\n",
+           name, to, from, from, name);
+    fflush(stdout);
+    volume_locate(cli, name, &volume);
+    for (size_t i = 0; i < volume.services_n; i++)
+        warn_of_siblings(cli, volume.services[i], name, to);
+}
+
+static int follow_move(struct cli *cli, struct restore_list_reply *started, int64_t timeout_ms,
+                       struct err *err)
+{
+    if (restore_await(cli, started, timeout_ms, stdout, err) < 0)
+        return err->code;
+    const int rv = await_restart(cli, started, timeout_ms, err);
+    for (size_t i = 0; i < started->restores_n; i++) {
+        const struct restore_info *r = &started->restores[i];
+        tell_moved(cli, r->name, str_or_empty(r->from_node), str_or_empty(r->node));
+    }
+    return rv;
+}
+
+static int run_move(struct cli *cli, const void *options, int words_n, char **words,
+                    struct err *err)
+{
+    const struct restore_options *o = options;
+    const struct volume_move_request request = {.names = words,
+                                                .names_n = (size_t)words_n - 1,
+                                                .to = words[words_n - 1],
+                                                .force = o->force};
+    cleanup_of(volume_info) struct volume_info known = {0};
+    cleanup_of(restore_list_reply) struct restore_list_reply reply = {0};
+    cleanup_free char *from = NULL;
+    if (words_n == 2 && volume_locate(cli, words[0], &known) && *str_or_empty(known.copies.state))
+        return volume_switch(cli, &known, request.to, o->timeout_ms, err);
+    if (cli_call(cli, "volume.move", &request, &reply, err) == 0)
+        return follow_move(cli, &reply, o->timeout_ms ?: SERVICES_MS, err);
+    if (err->reason != REASON_UNKNOWN_METHOD || words_n > 2 ||
+        volume_move_legacy(cli, words[0], request.to, o->force, o->timeout_ms, &from, err) < 0)
+        return err->code;
+    tell_moved(cli, words[0], from, request.to);
+    return 0;
+}
+
+const struct command command_volume_move = {
+    .name = "move",
+    .usage = "[--force] [--timeout DURATION] VOLUME|SERVICE|STACK... NODE",
+    .summary = "move volumes and their services to another node",
+    .details = "Copy the volumes to NODE while their services keep running, stop the services\n"
+               "for the last changes, and start them there. The other volumes of those services\n"
+               "come along. If anything fails, the volumes and services stay where they were.\n"
+               "The old copies are kept until you remove them.\n\n"
+               "The cluster carries out the move, so Ctrl-C does not stop it. Run the command\n"
+               "again to follow it, or 'wherry volume cancel' to give it up.\n\n"
+               "A volume with two copies switches to its second copy without copying. If that is\n"
+               "not on NODE, NODE gets a new copy first, while the services keep running.",
+    .examples = "  wherry volume move shop_data n3\n"
+                "  wherry volume move shop n3\n",
+    .options =
+        (const struct arg_option[]){
+            RESTORE_OPTION(ARG_FLAG, force, 'f', "force", NULL,
+                           "set aside an unrelated volume of the same name on NODE"),
+            RESTORE_OPTION(ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
+                           "how long to wait for services (default 5m)"),
+            ARG_END,
+        },
+    .options_size = sizeof(struct restore_options),
+    .words_min = 2,
+    .words_max = -1,
+    .run = run_move,
+};
+
+/* --- cancel ----------------------------------------------------------------------------------- */
+
+static int run_cancel(struct cli *cli, const void *options, int words_n, char **words,
+                      struct err *err)
+{
+    (void)options, (void)words_n;
+    return restore_cancel(cli, &(struct restore_options){0}, words[0], false, err);
+}
+
+const struct command command_volume_cancel = {
+    .name = "cancel",
+    .usage = "VOLUME|STACK",
+    .summary = "cancel a restore, a move or a conversion",
+    .details =
+        "Stop a restore or a move, and put back the files that it has replaced. One that has\n"
+        "failed already is cleared from 'wherry status'. If the volume has no other data,\n"
+        "its services would start without any, so that takes 'wherry volume abandon'.\n\n"
+        "A volume that is being converted to another number of copies keeps those that it\n"
+        "has, until a deploy asks for the change again.",
+    .examples = "  wherry volume cancel shop_db\n",
+    .words_min = 1,
+    .words_max = 1,
+    .run = run_cancel,
+};

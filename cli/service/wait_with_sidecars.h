@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* with_sidecars - include a service's sidecars when a command waits for its rollout. */
+#ifndef WHERRY_CLI_SERVICE_WAIT_WITH_SIDECARS_H
+#define WHERRY_CLI_SERVICE_WAIT_WITH_SIDECARS_H
+
+#include "cli/common/cli.h"
+#include "cli/service/rollout.h"
+
+/* True when @service is a sidecar of one of the @n services @names ("app.web"). Pure. */
+bool is_sidecar_of_any(const struct service_info *service, const char *const *names, size_t n);
+
+/* Call rollout_wait() for the services that @request names and for their sidecars. */
+int rollout_wait_with_sidecars(struct cli *cli, const struct rollout_request *request,
+                               struct err *err);
+
+#endif

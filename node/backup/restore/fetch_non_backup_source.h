@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * fetch_non_backup_source - gets the files of a restore that does not read a backup target. They come from
+ * an uploaded archive, a volume snapshot, old data that was set aside, or the node that a volume is
+ * moving from.
+ *
+ * Blocking; any thread.
+ */
+#ifndef WHERRY_NODE_BACKUP_RESTORE_FETCH_NON_BACKUP_SOURCE_H
+#define WHERRY_NODE_BACKUP_RESTORE_FETCH_NON_BACKUP_SOURCE_H
+
+#include "node/backup/restore/restore_disk_steps.h"
+
+/* Copy the files into the directory @path, durably. When a volume is being moved, the transfer
+ * stays open, and the next call continues it. */
+int restore_origin_fetch(struct restore_work *work, const char *path, struct err *err);
+
+/* Copy the last changes to a volume that is being moved. Call this once the volume's old node has
+ * stopped the tasks that use it. */
+int restore_origin_finish_move(struct restore_work *work, struct err *err);
+
+#endif

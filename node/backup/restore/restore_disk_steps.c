@@ -1,0 +1,587 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/backup/restore/restore_disk_steps.h"
+
+#include "base/base.h"
+#include "base/fs/file.h"
+#include "base/log.h"
+#include "base/reason.h"
+#include "node/backup/offsite/dump_load.h"
+#include "node/backup/restore/keep_database_config.h"
+#include "node/backup/restore/fetch_non_backup_source.h"
+#include "node/backup/state/offsite_project_file.h"
+#include "node/backup/state/offsite_image.h"
+#include "runtime/common/tree_copy.h"
+#include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/volume/data_loss_guard.h"
+#include "runtime/volume/files_sync.h"
+#include "runtime/volume/old_data.h"
+#include "runtime/volume/volume.h"
+#include "runtime/volume/container_dir_to_volume.h"
+#include "runtime/volume/volume_exchange.h"
+#include "runtime/volume/volume_replace.h"
+#include "store/offsite/offsite_host_paths.h"
+#include "store/offsite/offsite_restores.h"
+#include "store/replication/replication.h"
+#include "store/storage/file_volume.h"
+#include "store/storage/storage.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define WORK_DIRS ".restores"
+#define FETCHED   "fetched"
+#define FINISHED  "finished"
+#define DUMP      "dump"
+#define ENTRY     "entry"
+#define ALL       "all"
+#define PRISTINE  "pristine"
+#define SETTINGS  "settings"
+#define STARTED   "started"
+
+char *restore_work_name(const struct offsite_restore *row)
+{
+    const char *storage = *str_or_empty(row->storage) ? row->storage : "files";
+    if (offsite_is_host_path(storage))
+        storage = "host-path";
+    return str_printf("%.98s" VOLUME_REPLACED "%" PRId64, storage, row->id);
+}
+
+static char *work_dir(const struct runtime *rt, const char *name)
+{
+    cleanup_free char *top = volume_folder(rt, WORK_DIRS);
+    return *name ? str_printf("%s/%s", top, name) : steal(&top);
+}
+
+/* The path of @file in the work directory; with "", of that itself. */
+static char *path_of(const struct restore_work *work, const char *file)
+{
+    cleanup_free char *name = restore_work_name(&work->in.row);
+    cleanup_free char *dir = work_dir(work->rt, name);
+    return *file ? str_printf("%s/%s", dir, file) : steal(&dir);
+}
+
+static bool has(const struct restore_work *work, const char *file)
+{
+    cleanup_free char *path = path_of(work, file);
+    return file_exists(path);
+}
+
+static int mark(const struct restore_work *work, const char *file, const char *text,
+                struct err *err)
+{
+    cleanup_free char *path = path_of(work, file);
+    return file_write(path, text, strlen(text), 0600, err);
+}
+
+/* --- the end ---------------------------------------------------------------------------------- */
+
+static int keep_old(struct runtime *rt, const char *name, struct err *err)
+{
+    cleanup_free char *dir = work_dir(rt, name);
+    cleanup_free char *old = str_printf("%s/" VOLUME_EXCHANGE_OLD, dir);
+    return files_count(old, 1) > 0 ? volume_adopt_directory(rt, old, name, err) : 0;
+}
+
+/* Without its mark, a part that is left of it is never taken for a download. */
+static int retire(struct runtime *rt, const char *name, struct err *err)
+{
+    cleanup_free char *dir = work_dir(rt, name);
+    cleanup_free char *fetched = str_printf("%s/" FETCHED, dir);
+    if (unlink(fetched) == 0 && file_sync_dir(dir, err) < 0)
+        return err->code;
+    return keep_old(rt, name, err) < 0 ? err->code : file_remove_tree(dir, err);
+}
+
+static int finish(struct restore_work *work, struct err *err)
+{
+    const struct offsite_restore *row = &work->in.row;
+    cleanup_free char *name = restore_work_name(row);
+    cleanup_free char *kept = volume_folder(work->rt, name);
+    cleanup_free char *old = path_of(work, VOLUME_EXCHANGE_OLD);
+    cleanup_free char *origin = offsite_restore_origin(row);
+    const char *entry = str_or_empty(row->entry);
+    cleanup_free char *reason = str_printf("%s%sreplaced by %s", entry, *entry ? " " : "", origin);
+    if (file_exists(old) && files_count(old, 1) > 0 &&
+        old_data_note_entry(work->rt, name, row->destination, entry, reason, err) < 0)
+        return err->code;
+    if (mark(work, FINISHED, "", err) < 0 || keep_old(work->rt, name, err) < 0)
+        return err->code;
+    work->has_kept = file_exists(kept);
+    work->next = RESTORE_DONE;
+    return 0;
+}
+
+bool restore_work_is_left(const struct runtime *rt)
+{
+    cleanup_free char *top = work_dir(rt, "");
+    return file_exists(top);
+}
+
+bool restore_work_is_partial(const struct runtime *rt, const char *name)
+{
+    cleanup_free char *top = work_dir(rt, "");
+    cleanup_free char *prefix = str_printf("%.98s" VOLUME_REPLACED, name);
+    bool is_partial = false;
+    DIR *list = opendir(top);
+    if (!list)
+        return false;
+    for (struct dirent *e; (e = readdir(list));) {
+        cleanup_free char *dir = work_dir(rt, e->d_name);
+        cleanup_free char *finished = str_printf("%s/" FINISHED, dir);
+        is_partial |= str_starts(e->d_name, prefix) && volume_exchange_has_begun(dir) &&
+                      !file_exists(finished);
+    }
+    closedir(list);
+    return is_partial;
+}
+
+void restore_work_sweep(struct runtime *rt, char *const *in_use, size_t n)
+{
+    cleanup_free char *top = work_dir(rt, "");
+    DIR *list = opendir(top);
+    if (!list)
+        return;
+    for (struct dirent *e; (e = readdir(list));) {
+        bool is_needed = e->d_name[0] == '.';
+        struct err err;
+        for (size_t i = 0; i < n; i++)
+            is_needed |= str_equal(in_use[i], e->d_name);
+        if (!is_needed && retire(rt, e->d_name, &err) < 0)
+            log_warn("restore", "cannot clean up %s/%s: %s", top, e->d_name, err.msg);
+    }
+    closedir(list);
+    if (n == 0)
+        rmdir(top);
+}
+
+/* --- fetch ------------------------------------------------------------------------------------ */
+
+static int fetch_image(struct restore_work *work, const struct restic_snapshot *snapshot,
+                       struct err *err)
+{
+    cleanup_free char *dir = path_of(work, OFFSITE_IMAGE_ENTRY);
+    work->next = RESTORE_DONE;
+    if (restic_restore(work->restic, snapshot, OFFSITE_IMAGE_ENTRY, dir, err) < 0)
+        return err->code;
+    return offsite_image_load(work->rt, dir, str_or_empty(work->in.image.tag), work->cancel, err);
+}
+
+static int fetch_file(struct restore_work *work, const struct restic_snapshot *snapshot,
+                      struct err *err)
+{
+    cleanup_free char *dir = path_of(work, VOLUME_EXCHANGE_NEW);
+    work->next = RESTORE_DONE;
+    if (!str_equal(restic_snapshot_tag(snapshot, "version"), work->in.file.digest)) {
+        work->note = str_copy("it was left as deployed, since the backup has another version");
+        return 0;
+    }
+    if (restic_restore(work->restic, snapshot, "data", dir, err) < 0)
+        return err->code;
+    return offsite_file_put(work->rt, &work->in.file, dir, err);
+}
+
+/* The only entry of the destination that is replaced; "": all of it. */
+static const char *replaced_entry(const struct restore_input *in)
+{
+    const bool is_given = *str_or_empty(in->row.entry);
+    return str_or_empty(!is_given && file_volume_is_in_place(&in->volume) ? in->entry
+                                                                          : in->row.entry);
+}
+
+static int fetch_entry(struct restore_work *work, const struct restic_snapshot *snapshot,
+                       const char *entry, struct err *err)
+{
+    const char *slash = strrchr(entry, '/');
+    cleanup_free char *dir = path_of(work, VOLUME_EXCHANGE_NEW);
+    cleanup_free char *from = str_printf("data/%s", entry);
+    cleanup_free char *to = str_printf("%s/%s", dir, slash ? slash + 1 : entry);
+    if (file_mkdirs(dir, 0700, err) < 0 ||
+        restic_restore(work->restic, snapshot, from, to, err) < 0)
+        return err->code;
+    for (const char *const *suffix = volume_exchange_journals(to); *suffix; suffix++) {
+        cleanup_free char *journal = str_printf("%s%s", from, *suffix);
+        cleanup_free char *copy = str_printf("%s%s", to, *suffix);
+        struct err why;
+        if (restic_restore(work->restic, snapshot, journal, copy, &why) < 0 &&
+            why.code != ERR_NOTFOUND)
+            return err_set_from(err, &why, why.code, "%s", why.msg);
+    }
+    return 0;
+}
+
+static char *explain_files_only(const struct restore_work *work, size_t databases)
+{
+    const struct offsite_restore *row = &work->in.row;
+    const char *why = "no service that mounts the volume has a command to load it";
+    if (file_volume_is_in_place(&work->in.volume))
+        why = "the volume is a single file in a directory of yours";
+    else if (work->in.loader.load_n > 0)
+        why = databases == 0 ? "the volume has no data directory of a known database"
+                             : "the volume has several databases";
+    return str_printf("only the files were restored, not the dump: %s; to get the dump, run "
+                      "'wherry backup get --dump --at %.8s %s'",
+                      why, row->snapshot, row->source);
+}
+
+/* The command runs on top of the restored files, so another try needs a copy of them. */
+static int fetch_for_command(struct restore_work *work, const struct restic_snapshot *snapshot,
+                             struct err *err)
+{
+    cleanup_free char *dir = path_of(work, VOLUME_EXCHANGE_NEW);
+    cleanup_free char *dump = path_of(work, DUMP);
+    cleanup_free char *pristine = path_of(work, PRISTINE);
+    work->loads = true;
+    if (restic_restore(work->restic, snapshot, DUMP, dump, err) < 0 ||
+        file_mkdirs(pristine, 0700, err) < 0 || tree_copy_path(dir, pristine, NULL, err) < 0)
+        return err->code;
+    return mark(work, FETCHED, "", err);
+}
+
+static int fetch_volume(struct restore_work *work, const struct restic_snapshot *snapshot,
+                        struct err *err)
+{
+    cleanup_free char *dir = path_of(work, VOLUME_EXCHANGE_NEW);
+    cleanup_free char *dump = path_of(work, DUMP);
+    cleanup_free char *settings = path_of(work, SETTINGS);
+    cleanup_free char *database = NULL;
+    /* Older backups of a single file have the whole directory around it. */
+    if ((work->in.entry ? fetch_entry(work, snapshot, work->in.entry, err)
+                        : restic_restore(work->restic, snapshot, "data", dir, err)) < 0)
+        return err->code;
+    struct stat st;
+    if (lstat(dir, &st) < 0 || !S_ISDIR(st.st_mode))
+        return err_set(err, ERR_INVALID,
+                       "cannot restore this backup in place, because it is a single file: download "
+                       "it with 'wherry backup get'");
+    if (!*str_or_empty(work->in.row.service))
+        return mark(work, FETCHED, "", err);
+    const size_t databases = dump_load_find_databases(dir, &database);
+    /* Another try of the command would empty the directory. */
+    if (databases != 1 && work->in.loader.is_given && !file_volume_is_in_place(&work->in.volume))
+        return fetch_for_command(work, snapshot, err);
+    work->loads = databases == 1 && work->in.loader.load_n > 0 && !work->in.entry;
+    if (!work->loads)
+        work->note = explain_files_only(work, databases);
+    else if (dump_settings_keep(dir, database, settings, err) < 0 ||
+             volume_exchange_clear(dir, database, err) < 0 ||
+             restic_restore(work->restic, snapshot, DUMP, dump, err) < 0)
+        return err->code;
+    if (work->loads && work->in.loader.is_partial)
+        work->note = str_copy("the dump has only the databases that its command names; if there "
+                              "were others, restore again with --files-only");
+    return mark(work, FETCHED, work->loads ? database : "", err);
+}
+
+static int create_work_dir(const struct restore_work *work, struct err *err)
+{
+    cleanup_free char *name = restore_work_name(&work->in.row);
+    cleanup_free char *dir = path_of(work, "");
+    cleanup_free char *top = work_dir(work->rt, "");
+    if (retire(work->rt, name, err) < 0 || file_mkdirs(top, 0700, err) < 0 ||
+        file_mkdirs(dir, 0700, err) < 0 || file_sync_parent(top, err) < 0)
+        return err->code;
+    /* The state forgets the name if the service is removed before the exchange, or before its undo.
+     */
+    if (file_volume_is_in_place(&work->in.volume) &&
+        mark(work, ENTRY, replaced_entry(&work->in), err) < 0)
+        return err->code;
+    return file_sync_parent(dir, err);
+}
+
+static int fetch_from(struct restore_work *work, const struct restic_snapshot *snapshot,
+                      struct err *err)
+{
+    const struct offsite_restore *row = &work->in.row;
+    if (create_work_dir(work, err) < 0)
+        return err->code;
+    work->next = RESTORE_EXCHANGING;
+    if (row->kind == OFFSITE_IMAGE)
+        return fetch_image(work, snapshot, err);
+    if (row->kind == OFFSITE_FILE)
+        return fetch_file(work, snapshot, err);
+    if (!*str_or_empty(row->entry))
+        return fetch_volume(work, snapshot, err);
+    return fetch_entry(work, snapshot, row->entry, err) < 0 ? err->code
+                                                            : mark(work, FETCHED, "", err);
+}
+
+static bool is_needless(struct restore_work *work)
+{
+    const struct restore_input *in = &work->in;
+    if (in->row.kind == OFFSITE_FILE)
+        return !in->file.digest;
+    return in->row.kind == OFFSITE_IMAGE &&
+           (!in->image.item || offsite_image_is_here(work->rt, &in->image));
+}
+
+static int fetch_backup(struct restore_work *work, struct err *err)
+{
+    const struct offsite_restore *row = &work->in.row;
+    cleanup_free char *path = offsite_path(row->kind, row->source);
+    struct restic_snapshot *snapshots;
+    size_t n, i = 0;
+    work->next = RESTORE_DONE;
+    if (is_needless(work))
+        return 0;
+    if (restic_snapshots(work->restic, path, &snapshots, &n, err) < 0)
+        return err->code;
+    while (i < n && !str_equal(snapshots[i].id, row->snapshot))
+        i++;
+    const int rv = i < n ? fetch_from(work, &snapshots[i], err)
+                         : err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_BACKUP, row->source,
+                                          "backup %.8s no longer exists", row->snapshot);
+    record_free_list(&restic_snapshot_type, snapshots, n);
+    return rv;
+}
+
+/* Get the origin's files, and move only @entry and its journals into @dir. */
+static int fetch_other_entry(struct restore_work *work, const char *entry, const char *dir,
+                             struct err *err)
+{
+    cleanup_free char *all = path_of(work, ALL);
+    const char *slash = strrchr(entry, '/'); /* only old data has such an entry, at its top */
+    cleanup_free char *from = str_printf("%s/%s", all, slash ? slash + 1 : entry);
+    cleanup_free char *to = str_printf("%s/%s", dir, slash ? slash + 1 : entry);
+    if (file_mkdirs(all, 0700, err) < 0 || restore_origin_fetch(work, all, err) < 0)
+        return err->code;
+    if (rename(from, to) < 0)
+        return err_errno(err, errno, "get %.80s from %.100s", entry, work->in.row.source);
+    for (const char *const *suffix = volume_exchange_journals(to); *suffix; suffix++) {
+        cleanup_free char *journal = str_printf("%s%s", from, *suffix);
+        cleanup_free char *copy = str_printf("%s%s", to, *suffix);
+        if (rename(journal, copy) < 0 && errno != ENOENT)
+            return err_errno(err, errno, "get %.80s%s", entry, *suffix);
+    }
+    return file_sync_dir(dir, err);
+}
+
+static int fetch_other(struct restore_work *work, struct err *err)
+{
+    cleanup_free char *dir = path_of(work, VOLUME_EXCHANGE_NEW);
+    work->next = RESTORE_EXCHANGING;
+    if (!*work->transfer && (create_work_dir(work, err) < 0 || file_mkdirs(dir, 0755, err) < 0))
+        return err->code;
+    const char *entry = replaced_entry(&work->in);
+    if ((*entry ? fetch_other_entry(work, entry, dir, err) : restore_origin_fetch(work, dir, err)) <
+        0)
+        return err->code;
+    return work->in.row.origin == ORIGIN_MOVE ? 0 : mark(work, FETCHED, "", err);
+}
+
+static char *key_of(const struct restore_work *work)
+{
+    if (slot_volume_is_name(str_or_empty(work->in.row.storage)))
+        return str_copy(work->in.row.storage);
+    return work->in.volume.id ? storage_key_of_volume(&work->in.volume)
+                              : storage_key_of_path(work->in.row.storage);
+}
+
+/* A volume that returns to a node finds the copy that it left there, which is old data already. */
+static bool returns_to_old_copy(const struct restore_work *work)
+{
+    cleanup_of(old_note) struct old_note note = {0};
+    if (work->in.row.origin == ORIGIN_MOVE)
+        old_data_read(work->rt, work->in.row.storage, &note);
+    return note.was_copied;
+}
+
+static int check_entry(const struct restore_input *in, struct err *err)
+{
+    const char *entry = replaced_entry(in);
+    if (!file_volume_is_in_place(&in->volume))
+        return 0;
+    if (!*entry)
+        return err_set(err, ERR_NOTFOUND,
+                       "cannot restore volume %.100s, a single file that no service mounts: deploy "
+                       "its service again, or "
+                       "name the file with --path",
+                       in->volume.name);
+    if (in->entry && !str_equal(entry, in->entry))
+        return err_set(err, ERR_NOTFOUND,
+                       "volume %.80s is the single file %.60s, so no other file can be restored "
+                       "into it: use 'wherry backup get'",
+                       in->volume.name, in->entry);
+    return 0;
+}
+
+/* Whatever would make the exchange fail is found here, while the tasks still run. */
+static int check_destination(const struct restore_work *work, struct err *err)
+{
+    const struct offsite_restore *row = &work->in.row;
+    if (row->kind != OFFSITE_VOLUME)
+        return 0;
+    cleanup_free char *key = key_of(work);
+    cleanup_free char *dir = storage_identity_path(work->rt, key ?: row->storage);
+    cleanup_free char *own = path_of(work, "");
+    const struct volume_exchange exchange = {
+        .directory = dir, .work = own, .entry = replaced_entry(&work->in)};
+    if (check_entry(&work->in, err) < 0 ||
+        (row->needs_empty && !returns_to_old_copy(work) &&
+         volume_check_empty(work->rt, row->storage, err) < 0) ||
+        mount_probe(dir, err) < 0 || volume_check_idle(work->rt, row->storage, dir, true, err) < 0)
+        return err->code;
+    return volume_exchange_check(&exchange, err);
+}
+
+int restore_work_fetch(struct restore_work *work, struct err *err)
+{
+    const bool is_backup = work->in.row.origin == ORIGIN_BACKUP;
+    if (check_destination(work, err) < 0 ||
+        (is_backup ? fetch_backup(work, err) : fetch_other(work, err)) < 0)
+        return err->code;
+    return check_destination(work, err);
+}
+
+/* --- exchange
+ * ------------------------------------------------------------------------------------- */
+
+/* The directory that has the volume's files. It is created or mounted if need be. */
+static int open_volume(const struct restore_work *work, char **ret_dir, struct err *err)
+{
+    const struct volume *v = &work->in.volume;
+    const struct volume_mount mount = {.type = pair_get(v->options, v->options_n, "type"),
+                                       .device = pair_get(v->options, v->options_n, "device"),
+                                       .options = pair_get(v->options, v->options_n, "o")};
+    cleanup_free char *key = key_of(work);
+    cleanup_free char *dir = NULL;
+    if (key && *key == '/') {
+        dir = steal(&key);
+        if (mount_probe(dir, err) < 0 || (!file_exists(dir) && file_mkdirs(dir, 0755, err) < 0))
+            return err->code;
+        /* As in files_sync.h: a container that mounts a directory around it may have made a link.
+         */
+        cleanup_free char *real = realpath(dir, NULL);
+        if ((*str_or_empty(v->folder) || v->id == 0) && !str_equal(real, dir))
+            return err_set(err, ERR_DENIED,
+                           "%.150s now passes through a symlink, so nothing is restored there",
+                           dir);
+    } else if (volume_ensure(work->rt, work->in.row.storage, &dir, err) < 0 ||
+               (*str_or_empty(mount.type) && volume_mount(dir, &mount, err) < 0)) {
+        return err->code;
+    }
+    if (!replication_uses_directory(v) && !volume_is_mounted(dir))
+        return err_set(err, ERR_UNAVAILABLE,
+                       "cannot restore volume %.100s, because it is not mounted", v->name);
+    *ret_dir = steal(&dir);
+    return 0;
+}
+
+/* The identity also keeps tasks off a half-exchanged volume on a node that boots with an old state.
+ */
+static int exchange_files(struct restore_work *work, const char *dir, struct err *err)
+{
+    const struct offsite_restore *row = &work->in.row;
+    cleanup_free char *key = key_of(work);
+    cleanup_free char *own = path_of(work, "");
+    cleanup_free char *noted = path_of(work, ENTRY);
+    cleanup_buf struct buf entry = BUF_INIT;
+    if (file_exists(noted) && file_read(noted, PATH_MAX, &entry, err) < 0)
+        return err->code;
+    const struct volume_exchange exchange = {
+        .directory = dir,
+        .work = own,
+        .entry = str_or_empty(entry.len > 0 ? entry.data : row->entry)};
+    /* If the move fails from here on, these files are an old copy like the one that it leaves. */
+    if (row->origin == ORIGIN_MOVE &&
+        old_data_note(work->rt, row->storage, row->storage, "copied here by a move", err) < 0)
+        return err->code;
+    if (key && storage_identity_set_restoring(work->rt, key, true, err) < 0)
+        return err->code;
+    if ((row->undoing ? volume_exchange_undo(&exchange, err)
+                      : volume_exchange_run(&exchange, err)) < 0)
+        return err->code;
+    if (!key)
+        return 0;
+    /* One file, or the old files, do not make up for data that was missing before. */
+    return row->undoing || *str_or_empty(row->entry)
+               ? storage_identity_set_restoring(work->rt, key, false, err)
+               : storage_identity_accept(work->rt, key, err);
+}
+
+/* No file was touched. A fresh restore may have taken over what another one left half done. */
+static int unmark(const struct restore_work *work, struct err *err)
+{
+    cleanup_free char *key = key_of(work);
+    return key && !work->in.row.fresh ? storage_identity_set_restoring(work->rt, key, false, err)
+                                      : 0;
+}
+
+static int reset_files(const struct restore_work *work, const char *dir, struct err *err)
+{
+    cleanup_free char *pristine = path_of(work, PRISTINE);
+    if (!has(work, STARTED))
+        return mark(work, STARTED, "", err);
+    return volume_exchange_clear(dir, ".", err) < 0 ? err->code
+                                                    : tree_copy_path(pristine, dir, NULL, err);
+}
+
+int restore_work_exchange(struct restore_work *work, struct err *err)
+{
+    const bool undoing = work->in.row.undoing;
+    cleanup_free char *own = path_of(work, "");
+    cleanup_free char *fetched = path_of(work, FETCHED);
+    cleanup_buf struct buf database = BUF_INIT;
+    cleanup_free char *dir = NULL;
+    if (has(work, FINISHED))
+        return finish(work, err);
+    if (work->in.row.origin == ORIGIN_MOVE && !file_exists(fetched) &&
+        (restore_origin_finish_move(work, err) < 0 || mark(work, FETCHED, "", err) < 0))
+        return err->code;
+    work->next = undoing ? RESTORE_FAILED : RESTORE_FETCHING;
+    if (undoing && !volume_exchange_has_begun(own))
+        return unmark(work, err);
+    if (!undoing && !file_exists(fetched))
+        return 0;
+    if (open_volume(work, &dir, err) < 0 ||
+        volume_check_idle(work->rt, work->in.row.storage, dir, false, err) < 0 ||
+        (!undoing && file_read(fetched, PATH_MAX, &database, err) < 0) ||
+        exchange_files(work, dir, err) < 0)
+        return err->code;
+    if (undoing)
+        return 0;
+    if (database.len == 0 && !has(work, PRISTINE))
+        return finish(work, err);
+    work->next = RESTORE_LOADING;
+    return database.len == 0 ? reset_files(work, dir, err)
+                             : volume_exchange_clear(dir, database.data, err);
+}
+
+/* --- load ------------------------------------------------------------------------------------- */
+
+int restore_work_load(struct restore_work *work, struct err *err)
+{
+    cleanup_free char *fetched = path_of(work, FETCHED);
+    cleanup_free char *dump = path_of(work, DUMP);
+    cleanup_buf struct buf database = BUF_INIT;
+    cleanup_free char *dir = NULL;
+    if (work->in.loader.load_n == 0 || (has(work, PRISTINE) && !work->in.loader.is_given))
+        return err_set(err, ERR_FAILED, "%.130s no longer has a command that loads the dump",
+                       work->in.row.service);
+    if (file_read(fetched, PATH_MAX, &database, err) < 0 || open_volume(work, &dir, err) < 0)
+        return err->code;
+    cleanup_free char *data_dir = str_printf("%s/%s", dir, str_or_empty(database.data));
+    const struct dump_load load = {.rt = work->rt,
+                                   .container = work->in.container,
+                                   .mask = work->mask,
+                                   .netns = work->in.netns,
+                                   .data_dir = database.len > 0 ? data_dir : NULL,
+                                   .task = &work->task,
+                                   .dump = dump,
+                                   .loader = &work->in.loader,
+                                   .cancel = work->cancel,
+                                   .percent = &work->percent};
+    if (dump_load_run(&load, err) < 0) {
+        err->reason = REASON_DUMP_FAILED;
+        return err->code;
+    }
+    const char *earlier = str_or_empty(work->in.row.note);
+    cleanup_free char *settings = path_of(work, SETTINGS);
+    cleanup_free char *note =
+        load.data_dir ? dump_settings_restore(&load, dir, database.data, settings) : NULL;
+    if (note)
+        work->note = str_printf("%s%s%s", earlier, *earlier ? "; " : "", note);
+    return finish(work, err);
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * renewal_loop - the leader's loop that keeps a valid certificate in the state for every https host.
+ *
+ * It compares the routes with the stored certificates (wanted_certs.h), takes the next action for
+ * each host, such as signing or ordering one, stores the result and looks again. A failure is only
+ * recorded, and the old certificate is still served. The loop uses background threads only while it
+ * talks to a CA, and sets no timer if there are no https hosts. Loop thread.
+ */
+#ifndef WHERRY_NODE_NETWORK_ACME_RENEWAL_LOOP_H
+#define WHERRY_NODE_NETWORK_ACME_RENEWAL_LOOP_H
+
+struct daemon;
+struct issuing;
+
+/* Create the loop, which does nothing until it is woken. The daemon stops and frees it. */
+struct issuing *issuing_new(struct daemon *d);
+
+/* Make the loop check all certificates again soon. Call this when the routes, the certificates or
+ * the leader have changed. */
+void issuing_wake(struct issuing *issuing);
+
+#endif

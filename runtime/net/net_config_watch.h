@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * net_config_watch - detect when another program changes the network configuration that Wherry relies on.
+ *
+ * systemd-networkd, NetworkManager or a firewall may delete routes and rules that it does not know
+ * when it reloads or restarts. The kernel reports that at once, so they can be restored without
+ * waiting for the next poll. Changes by this process are ignored.
+ *
+ *     fd = netwatch_open(NETLINK_ROUTE, err);      watches the calling thread's namespace
+ *     when fd is readable and netwatch_read(fd) is true: check and repair the configuration
+ */
+#ifndef WHERRY_RUNTIME_NET_NET_CONFIG_WATCH_H
+#define WHERRY_RUNTIME_NET_NET_CONFIG_WATCH_H
+
+#include <stdbool.h>
+
+struct err;
+
+/* Subscribe to changes of links, addresses, routes and rules (NETLINK_ROUTE), or of nftables
+ * (NETLINK_NETFILTER). Returns a descriptor for the caller to poll and close, or a negative error
+ * code. */
+int netwatch_open(int bus, struct err *err);
+
+/* Read all pending events; never blocks. Returns true if part of Wherry's network configuration may
+ * have been removed, or if the rules have changed. */
+bool netwatch_read(int fd);
+
+#endif
