@@ -26,7 +26,7 @@ enum {
     LEVEL_FIRST = 8,
 };
 
-/* --- known_level.c: what this build knows
+/* --- feature_level_of_state.c: what this build knows
  * --------------------------------------------------------- */
 
 extern const unsigned short LEVEL_KNOWN;

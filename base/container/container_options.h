@@ -189,7 +189,7 @@ enum {
 
 /* Check the options of a container with @hostname (or none) and a limit of @memory_bytes (0: none)
  * for syntax, bounds and conflicts. The store also calls this when it applies a change, so the
- * result may change only with a new feature level (option_forms.h). ERR_INVALID names the Compose
+ * result may change only with a new feature level (option_syntax.h). ERR_INVALID names the Compose
  * key: "cap_add: \"FLY\" is not a capability of Linux, …". */
 int container_options_check(const struct container_options *options, const char *hostname,
                             int64_t memory_bytes, struct err *err);

@@ -485,8 +485,8 @@ void compose_read_contents(struct reader *r, const struct yaml *value,
  * that come with the file. */
 void compose_settle_contents(struct reader *r);
 
-/* compose_content_directory.c: give services each file of a config or secret that is a directory
- * as one of its own. Call it before compose_settle_contents(). */
+/* compose_config_secret_directory.c: give services each file of a config or secret that is a
+ * directory as one of its own. Call it before compose_settle_contents(). */
 void compose_expand_directories(struct reader *r);
 
 /* The name of the part @part of the config or secret @base: "app_certs.key.pem". A hash stands in
@@ -511,8 +511,8 @@ void compose_settle_deploy(struct reader *r, struct compose_draft *draft);
 /* compose_profiles.c: true when the service of @service is in an active profile or in none */
 bool compose_profile_is_active(struct reader *r, const struct yaml *service);
 
-/* compose_select.c: for each of r->services, whether options->services asks for it; NULL when that
- * is empty. The caller frees. */
+/* compose_select_services.c: for each of r->services, whether options->services asks for it; NULL
+ * when that is empty. The caller frees. */
 bool *compose_select_services(struct reader *r);
 
 /* compose_rollout.c: deploy.update_config and deploy.rollback_config */

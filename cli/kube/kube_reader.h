@@ -303,7 +303,7 @@ const char *kube_derived_config(struct kube *k, const struct yaml *at, const cha
  * PersistentVolume. */
 void kube_read_workloads(struct kube *k);
 
-/* Translate the networking objects (kube_services.c): Service, Endpoints, EndpointSlice, Ingress,
+/* Translate the networking objects (kube_networking.c): Service, Endpoints, EndpointSlice, Ingress,
  * HTTPRoute, IngressRoute, Middleware and NetworkPolicy. */
 void kube_read_services(struct kube *k);
 

@@ -3,7 +3,7 @@
  * local_mounts - upload the local files and directories that the services of a Compose file mount.
  *
  * The Compose reader gives such mounts the kind MOUNT_FILES and no digest. Here each path is
- * classified as a copy, a volume or a bind mount (local_mounts_sources.c), compared with what the
+ * classified as a copy, a volume or a bind mount (local_mounts_classify.c), compared with what the
  * cluster has (local_mounts_compare.c) and uploaded. The project's mounts are then rewritten to
  * match (local_mounts_rewrite.c).
  *

@@ -83,7 +83,7 @@ void local_mounts_claim(struct local_mounts *b);
 /* Return true if local_mounts_claim() might change @mount. */
 bool local_mounts_may_claim(const struct mount_spec *mount);
 
-/* local_mounts_sources.c: fill b->sources and decide the fate of each source, using the project,
+/* local_mounts_classify.c: fill b->sources and decide the fate of each source, using the project,
  * the local disk and b->look. */
 int local_mounts_find(struct local_mounts *b, struct err *err);
 

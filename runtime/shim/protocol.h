@@ -31,8 +31,8 @@
  * terminal's descriptor there (runc, "terminals.md").
  *
  * A client may send descriptors in place of a message. Once that client is gone, the shim thaws a
- * sleeping container (container/sleep.h) as soon as the first of them is readable. It also thaws it
- * for input, for its deadline, and when the machine goes down.
+ * sleeping container (lifecycle/idle_sleep.h) as soon as the first of them is readable. It also
+ * thaws it for input, for its deadline, and when the machine goes down.
  *
  * An exec is a second shim, "wherry-shim exec -- …" with the arguments of enum shim_exec_arg, in a
  * folder of its own, SHIM_DIR_EXEC/NAME in the container's state folder: the same status line, lock

@@ -118,7 +118,8 @@ struct vm_jail {
 /* Return the jail's config.json for the container's @config, as a new JSON object. */
 json_t *vm_jail_config(json_t *config, const struct vm_jail *jail);
 
-/* --- share.c ---------------------------------------------------------------------------------- */
+/* --- jail_mounts.c
+ * ---------------------------------------------------------------------------------- */
 
 /* Enter a new mount namespace, and build the jail's root at @jail with the root file system and
  * mounts of the OCI @config. The working directory must be the bundle. */
@@ -145,7 +146,8 @@ int vm_monitor(struct err *err);
  * descriptor. */
 int vm_initrd(const char *crun, struct err *err);
 
-/* --- tap.c, netcopy.c ------------------------------------------------------------------------- */
+/* --- tap.c, guest_network_sync.c
+ * ------------------------------------------------------------------------- */
 
 struct vm_network {
     struct vm_link links[VM_LINKS_MAX];

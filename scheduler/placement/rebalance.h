@@ -4,7 +4,7 @@
  *
  * One task of the whole cluster at a time, and only while nothing else moves: no task is starting,
  * stopping or leaving, no rollout is under way, and every node has been as it is for a while. The
- * task goes by task.move_to, and only if that is sure to cause no outage (replace.h).
+ * task goes by task.move_to, and only if that is sure to cause no outage (replace_task.h).
  *
  * A task moves from node A to B, where its service could be placed, when that makes it better:
  *

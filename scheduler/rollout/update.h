@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * update - when the tasks of a rollout, a drain or a move are replaced: a few at a time. How that
- * is done is in replace.h.
+ * is done is in replace_task.h.
  *
  * A node is emptied as fast as spec.update.parallelism lets it: the next task goes when the former
  * has started elsewhere, well or not, since an operator asked for it. A revision is rolled out with

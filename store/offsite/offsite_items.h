@@ -47,8 +47,8 @@ struct offsite_item {
 #define OFFSITE_WAL_FILE "WAL-mode SQLite"
 
 /* List the cluster's state and all volumes, changed project files and images, including items whose
- * backups are off. Host paths are listed as offsite_paths.h says. Volumes on a file server or in
- * memory are not listed. No string is NULL. Free the list with record_free_list(). */
+ * backups are off. Host paths are listed as offsite_host_paths.h says. Volumes on a file server or
+ * in memory are not listed. No string is NULL. Free the list with record_free_list(). */
 void offsite_items_list(struct store *store, struct offsite_item **ret, size_t *ret_n);
 
 /* Return the ID of the node that backs up the state and deletes expired backups, or 0 if there is

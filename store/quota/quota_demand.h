@@ -36,7 +36,8 @@ void quota_each_service(struct store *store, const struct stack_quota *quota,
                         void (*cb)(void *arg, const struct service *service), void *arg);
 
 /* Return the total demand of the services that @quota covers. If @quota limits any cluster-wide
- * resource, such as ports (quota_shares.h), the result includes all of those resources. */
+ * resource, such as ports (cluster_resource_limits.h), the result includes all of those resources.
+ */
 struct quota_amounts quota_demand(struct store *store, const struct stack_quota *quota);
 
 /* Like quota_demand(), but return only the demand that counts when @stack asks for more. Git

@@ -51,7 +51,7 @@ struct dataset_copy {
     /* If @node is NULL, this is the node that has since joined under the same name, if any. It may
      * be a new machine, or the old machine after a restore of the cluster. Only its disk can tell
      * which. So a task is placed there, but the node does not start the task until the data is
-     * there (storage_mark.h). The namesake then becomes @node. */
+     * there (held_data_record.h). The namesake then becomes @node. */
     const struct node *namesake;
     const char *node_name;
     bool is_current;   /* false: the copy is out of date, or a task has started without it */

@@ -52,7 +52,7 @@ void compose_read_isolation(struct reader *r, const struct yaml *value, void *ob
 /* compose_command.c: a list as it is, or text split as a shell does. False for nothing. */
 bool compose_read_words(struct reader *r, const struct yaml *value, char ***ret, size_t *ret_n);
 
-/* compose_hooks.c */
+/* compose_post_start_pre_stop.c */
 void compose_read_post_start(struct reader *r, const struct yaml *value, void *object);
 void compose_read_pre_stop(struct reader *r, const struct yaml *value, void *object);
 

@@ -82,7 +82,7 @@ const struct yaml *kube_short_list(struct kube *k, const struct yaml *node, cons
 bool kube_pod_is_job(const struct kube_pod *pod);
 
 /* Publish the ports of NodePort and LoadBalancer Services, and of Services with externalIPs
- * (publish.c). */
+ * (published_ports.c). */
 void kube_publish_services(struct kube *k, const struct kube_services *services);
 
 /* Give the Compose services the DNS names and ports of the Services that select them

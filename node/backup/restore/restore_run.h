@@ -3,9 +3,9 @@
  * restore_run - runs one restore (store/offsite/offsite.h) on this node.
  *
  * The restore's "row" is its record in the cluster state, and the row's phase says which step
- * (restore_work.h) is due. A step runs as a job on a worker thread. Its result is then proposed to
- * the cluster, which accepts it only if the row has not changed in the meantime. This module keeps
- * nothing on disk.
+ * (restore_disk_steps.h) is due. A step runs as a job on a worker thread. Its result is then
+ * proposed to the cluster, which accepts it only if the row has not changed in the meantime. This
+ * module keeps nothing on disk.
  *
  * A restore that replaces existing data is undone after a few failures. A restore with no data to
  * fall back on (row->fresh) is retried until a user cancels or replaces it. Loop thread.

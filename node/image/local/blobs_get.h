@@ -3,9 +3,9 @@
  * blobs_get - what the files share that get blobs from other members.
  *
  *     blobs_get.c       who has a blob, who is getting it, is it for us to get
- *     blob_site_turns.c       one node of a site fetches from far away, and the others wait for it
- *     blob_transfer.c   a blob from those that have it, in pieces, checked
- *     blob_patch.c      before that: what a similar blob here has of it
+ *     blob_fetch_once_per_site.c       one node of a site fetches from far away, and the others
+ * wait for it blob_transfer.c   a blob from those that have it, in pieces, checked blob_patch.c
+ * before that: what a similar blob here has of it
  */
 #ifndef WHERRY_NODE_IMAGE_LOCAL_BLOBS_GET_H
 #define WHERRY_NODE_IMAGE_LOCAL_BLOBS_GET_H

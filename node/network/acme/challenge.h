@@ -3,10 +3,10 @@
  * challenge - proves to a CA that we control a name. The CA is asked to validate only once the
  * proof is visible.
  *
- *     DNS-01 by our zone   when _acme-challenge.NAME is a CNAME into that zone (dns_zone.h)
- *     DNS-01 by the hook   for wildcards, and for names without a public address
- *       or the provider    (dns_provider.h)
- *     HTTP-01              otherwise: HAProxy answers on every node
+ *     DNS-01 by our zone   when _acme-challenge.NAME is a CNAME into that zone
+ * (challenge_dns_server.h) DNS-01 by the hook   for wildcards, and for names without a public
+ * address or the provider    (dns_provider.h) HTTP-01              otherwise: HAProxy answers on
+ * every node
  *
  * The functions block, so call them in a background job.
  *

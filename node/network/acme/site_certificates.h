@@ -2,8 +2,8 @@
 /*
  * site_certificates - gives the rest of the daemon access to the TLS certificates of web sites.
  *
- * The leader keeps a row with a certificate for every https host (issuing.h), and every node serves
- * the certificates in those rows. Loop thread.
+ * The leader keeps a row with a certificate for every https host (renewal_loop.h), and every node
+ * serves the certificates in those rows. Loop thread.
  *
  * The "site CA" is the cluster's own CA for web sites. The "site key" encrypts the certificates'
  * private keys, and is itself encrypted with the cluster key. A node is "locked" while it lacks the

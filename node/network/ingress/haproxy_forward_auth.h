@@ -13,7 +13,8 @@
  *
  * The check is the one that Traefik and Caddy send, which is what auth services expect: a GET with
  * the client's headers and X-Forwarded-Method, -Proto, -Host and -Uri. The auth service has a route
- * of its own (auth_routes.h), so its tasks are balanced, retried and drained like any others.
+ * of its own (forward_auth_routes.h), so its tasks are balanced, retried and drained like any
+ * others.
  *
  * A plain rule refuses every request that the script has not admitted. So an error in the script,
  * or a HAProxy without Lua, makes the site refuse all requests. Pure.

@@ -6,8 +6,8 @@
  * to, so a background job may use it.
  *
  * Several services can split the requests of one route, and each one's part is a "share". With
- * forward-auth, an auth service decides about each request (auth_routes.h), and names the user in
- * "identity headers".
+ * forward-auth, an auth service decides about each request (forward_auth_routes.h), and names the
+ * user in "identity headers".
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_ROUTES_H
 #define WHERRY_NODE_NETWORK_INGRESS_ROUTES_H
@@ -69,7 +69,7 @@ struct route {
 struct routes {
     struct route *items; /* sorted by host and path */
     size_t n;
-    struct route *auth; /* the internal routes to auth services (auth_routes.h) */
+    struct route *auth; /* the internal routes to auth services (forward_auth_routes.h) */
     size_t auth_n;
     struct cluster cluster;
     /* The IPv4 subnets of containers. They are listed only if a route has the rule "allow". */

@@ -7,9 +7,9 @@
  *     handshakes ───┤                      ├─► netsync, which moves the VXLAN traffic
  *     peers' reports┘                      └─► reports to the peers
  *
- * routing.h decides how a peer is reached, and peer_encryption_state.h decides whether its traffic
- * is encrypted. Neither needs a leader or the cluster's state, because the bus may need the tunnels
- * first. While no pair uses a tunnel, there is no WireGuard device and no timer.
+ * nat_traversal.h decides how a peer is reached, and peer_encryption_state.h decides whether its
+ * traffic is encrypted. Neither needs a leader or the cluster's state, because the bus may need the
+ * tunnels first. While no pair uses a tunnel, there is no WireGuard device and no timer.
  *
  * A "pair" is this node and one peer. The "bus" is the control connection between nodes, and the
  * "address book" lists their signed addresses. A "witness" is a node that only votes.

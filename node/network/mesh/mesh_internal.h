@@ -30,7 +30,7 @@ enum {
     MESH_SESSION_MS = 180000, /* WireGuard discards a session of this age */
 };
 
-/* How a peer is reached. Only routing.c writes this struct. */
+/* How a peer is reached. Only nat_traversal.c writes this struct. */
 struct mesh_route {
     bool needed; /* the pair has no direct IPv4 path, so its containers' traffic needs the tunnel */
     bool through_nat;

@@ -246,7 +246,7 @@ static bool same_repository(const struct image_ref *a, const struct image_ref *b
 }
 
 /* Any tag counts, since updates follow versions. So does any host before the name: the client says
- * what the cluster's registry is called (image_catalog.h). */
+ * what the cluster's registry is called (image_pushed_catalog.h). */
 static bool follows(const char *image, const struct image_ref *pushed)
 {
     struct image_ref ref, bare;

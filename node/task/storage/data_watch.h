@@ -5,8 +5,8 @@
  *
  * The watcher has a set of items. Each item has a kind, which says what to check and report:
  *
- *     watch_paths.h     what is at the host paths that services mount
- *     watch_files.h     whether a program has changed a project file
+ *     watch_host_paths.h     what is at the host paths that services mount
+ *     watch_project_files.h     whether a program has changed a project file
  *     watch_storage_records.h   which volumes and paths have held data
  *     watch_mounts.h    whether storage was replaced under a running task
  *     watch_file_servers.h   whether the file servers below containers respond

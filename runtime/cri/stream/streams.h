@@ -5,7 +5,7 @@
  * ExecSync answers with a command's output (exec_sync.h). Exec, Attach and PortForward answer with
  * a URL of the streaming server (stream_server.h), to which the kubelet then connects its client:
  *
- *     upgrade.h -> client.h, mux.h -+- remote_command.h -> shim_connection.h -> the shim
+ *     http_upgrade.h -> client.h, mux.h -+- remote_command.h -> shim_connection.h -> the shim
  *                                   +- port_forward.h   -> a socket in the pod
  *
  * When wherry-cri exits, all sessions end, and so do the commands that they started.

@@ -92,7 +92,7 @@ struct index_content {
     struct image_flight flight;
     struct image_pauses pauses;
     pthread_mutex_t catalog_lock;
-    struct image_catalog_entry *catalog; /* image_catalog.h */
+    struct image_catalog_entry *catalog; /* image_pushed_catalog.h */
     size_t catalog_n;
 };
 

@@ -18,7 +18,7 @@ struct docker {
     struct site *site; /* NULL: no port is wanted */
     uv_timer_t timer;
     struct docker_request *requests;
-    struct task_image *images; /* task_images.h */
+    struct task_image *images; /* task_image_cache.h */
     size_t images_n;
 };
 

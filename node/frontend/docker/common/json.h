@@ -4,7 +4,7 @@
  * counts as a missing value.
  *
  * A path is keys joined by dots, "HostConfig.Memory". A value that is missing or of another type
- * reads as "", 0 or false; to refuse wrong types in a request, use swarm_json.h. Functions that
+ * reads as "", 0 or false; to refuse wrong types in a request, use typed_json.h. Functions that
  * take a path return borrowed values. The caller owns all other results. Pure.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_JSON_H

@@ -18,7 +18,7 @@
     for (size_t item##_at = 0; ((item) = json_array_get(list, item##_at)); item##_at++)
 
 /* The readers of a request below take a zeroed @err. A value of the wrong type sets it without
- * failing the reader (swarm_json.h), so the caller checks err->code at the end. */
+ * failing the reader (typed_json.h), so the caller checks err->code at the end. */
 
 /* --- container_config.c: the process, its limits and its rights ------------------------------- */
 
