@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* with_sidecars - include a service's sidecars when a command waits for its rollout. */
+/* wait_with_sidecars - include a service's sidecars when a command waits for its rollout. */
 #ifndef WHERRY_CLI_SERVICE_WAIT_WITH_SIDECARS_H
 #define WHERRY_CLI_SERVICE_WAIT_WITH_SIDECARS_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* storage_check_facts - reads from the cluster's state what is needed to check that a volume or
+/* data_loss_check_input - reads from the cluster's state what is needed to check that a volume or
  * host path has not lost its data (runtime/volume/data_loss_guard.h). */
 #ifndef WHERRY_NODE_COMMON_DATA_LOSS_CHECK_INPUT_H
 #define WHERRY_NODE_COMMON_DATA_LOSS_CHECK_INPUT_H

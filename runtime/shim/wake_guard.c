@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* guard - wake a sleeping container while no daemon is there to do it (protocol.h). */
+/* wake_guard - wake a sleeping container while no daemon is there to do it (protocol.h). */
 #include "runtime/shim/shim.h"
 
 #include "runtime/shim/protocol.h"

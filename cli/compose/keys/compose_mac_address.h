@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* compose_mac - read mac_address, both of a service and of its networks. */
+/* compose_mac_address - read mac_address, both of a service and of its networks. */
 #ifndef WHERRY_CLI_COMPOSE_KEYS_COMPOSE_MAC_ADDRESS_H
 #define WHERRY_CLI_COMPOSE_KEYS_COMPOSE_MAC_ADDRESS_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* network_container - look up "network_mode: container:NAME" in other stacks. Loop thread. */
+/* network_mode_container - look up "network_mode: container:NAME" in other stacks. Loop thread. */
 #ifndef WHERRY_NODE_API_DEPLOY_NETWORK_MODE_CONTAINER_H
 #define WHERRY_NODE_API_DEPLOY_NETWORK_MODE_CONTAINER_H
 

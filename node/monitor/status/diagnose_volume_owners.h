@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* diagnose_owners - findings about volumes whose stack is not known (store/resource_owner.h). */
+/* diagnose_volume_owners - findings about volumes whose stack is not known
+ * (store/resource_owner.h). */
 #ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_VOLUME_OWNERS_H
 #define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_VOLUME_OWNERS_H
 
