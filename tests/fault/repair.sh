@@ -113,7 +113,7 @@ at_once() { # at_once N M
     first=$!
     repair "$2" "$had_2" &
     wait $first $!
-    both=$(grep -lE "is joining or leaving|no quorum without this node|no other node is the leader|no contact with a leader: its Raft log|leader did not respond" "$LAB_RUN/at-once.$1" "$LAB_RUN/at-once.$2" | wc -l)
+    both=$(grep -lE "is joining or leaving|no quorum without this node|no other node is the leader|Raft log, which may still be needed: the node has no contact with a leader|leader did not respond" "$LAB_RUN/at-once.$1" "$LAB_RUN/at-once.$2" | wc -l)
     [ "$both" -ge 1 ] || cat "$LAB_RUN"/at-once.*
     [ "$both" -ge 1 ] && wait_for 30 "a write" write 1 && wait_for 60 "all" whole
 }

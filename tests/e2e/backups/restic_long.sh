@@ -160,7 +160,7 @@ group_losses() {
 
     fresh index
     spoil "$(echo "$(offsite_dir "$kind")"/index/*)"
-    test_case "$kind: a backup that cannot be read back fails, although the cache is intact" says 'backup_damaged.*read the backup back' save
+    test_case "$kind: a backup that cannot be read back fails, although the cache is intact" says 'backup_damaged.*cannot verify the saved backup' save
     test_case "$kind: a damaged index may affect any backup" affects incomplete
 
     fresh config

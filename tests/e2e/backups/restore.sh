@@ -161,7 +161,7 @@ refuses() {
         says 'invalid path' w 1 volume restore shop_data --at latest --path ../x &&
         says 'was not restored' w 1 volume restore shop_data --at latest --path missing &&
         says 'in the backup: sub/none' w 1 backup files shop_data sub/none &&
-        says 'is on n2' w 1 volume restore shop_data --at latest --node n1 &&
+        says 'restore it on n2, where it is now' w 1 volume restore shop_data --at latest --node n1 &&
         says 'has no dump' w 1 backup get shop_data --dump &&
         says 'already exists' w 1 backup restore shop &&
         prints '^three$' web 'cat /data/a'

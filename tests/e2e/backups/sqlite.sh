@@ -68,7 +68,7 @@ test_case "its backup is not called consistent" warns_of_wal "$(w 1 backup now "
 test_case "status warns of that backup" warns_of_wal "$(w 1 status 2>&1)"
 
 test_case "a backup of a whole directory gives only that file" restores '> 0' w 1 volume restore "$volume" --from wal_data --at latest
-test_case "--path reaches no other file" says 'is only the file' w 1 volume restore "$volume" --from wal_data --at latest --path ledger
+test_case "--path reaches no other file" says 'is the single file .*no other file' w 1 volume restore "$volume" --from wal_data --at latest --path ledger
 
 # As after a cluster restore, this one is in Wherry's own directory.
 fills_own_volume() {

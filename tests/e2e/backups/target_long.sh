@@ -39,7 +39,7 @@ YAML
     )" >/dev/null
 done
 
-test_case "a directory that one node lacks is refused" says "node n2 cannot use the target.*same directory as n1" set_target "$private/repo"
+test_case "a directory that one node lacks is refused" says "node n2 cannot use the target.*different directory at this path than node n1" set_target "$private/repo"
 test_case "--force sets it, and warns of both risks" \
     prints "same disk as the data of n1.*backups of node n2 will fail" eval "set_target --force --key-out key $private/repo 2>&1 | xargs -0 echo | tr '\n' ' '"
 test_case "a witness gives no key" says "witness" w 3 backup target key

@@ -45,7 +45,7 @@ read-only cgroups|for m in $(findmnt -nlo TARGET -t cgroup,cgroup2); do mount -o
 an unmounted memory cgroup|mount -t tmpfs none /sys/fs/cgroup; cd /sys/fs/cgroup; mkdir cpu memory pids; touch {cpu,pids}/cgroup.procs|the memory controller is missing
 read-only sysctls|mount --bind -o ro /proc/sys /proc/sys|/proc/sys/net.*Read-only.*must be writable
 a link to nowhere for its data|ln -s gone /mnt/data; data=/mnt/data|is not a directory, nor a link to one
-a user's images in its data directory|mkdir -p /mnt/images/holiday; data=/mnt|other data .*\(images\)
+a user's images in its data directory|mkdir -p /mnt/images/holiday; data=/mnt|files that are already there \(images\)
 no right to set up networks|before='setpriv --bounding-set -net_admin'|set up the loopback device
 no right to change users|before='setpriv --bounding-set -setuid,-setgid'|container
 no shim|without wherry-shim|wherry-shim

@@ -114,7 +114,7 @@ a token revoked by that word     | a# wherry token revoke ann                | 2
 a token without a node           | laptop$ WHERRY_TOKEN=x wherry ls          | 7 | no node to connect to: set WHERRY_HOST
 an ssh address for a node        | laptop$ wherry -H root@$PREFIX.1 ls       | 2 | invalid node address*expected ADDRESS
 a volume's archive as a backup   | a# cp app.yaml d.tar; wherry restore d.tar | 10 | run 'wherry volume import VOLUME d.tar'
-a build                          | a# wherry build .                         | 2 | builds the services of a Compose file
+a build                          | a# wherry build .                         | 2 | builds Compose services, not a directory
 a slip in an option              | a# wherry ls --jsn                        | 2 | did you mean --json?
 … where commands may follow      | a# wherry token --til 5m                  | 2 | did you mean --ttl?
 a long option with one dash      | a# wherry ls -json                        | 2 | did you mean --json?

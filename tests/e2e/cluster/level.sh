@@ -27,7 +27,7 @@ wait_for 30 "three members" members_up 1 3 >/dev/null
 [ "$(leader 1)" != 3 ] || { stop_for_upgrade 3 && daemon_start 3; }
 wait_for 30 "three members" members_up 1 3 >/dev/null
 if [ "$old" -lt 9 ]; then # sites came with feature level 9
-    test_case "what is new is refused" wait_for 20 "n3 alone to be named" says "(all nodes must support this feature first|waits until all members know it): n3 has version" use
+    test_case "what is new is refused" wait_for 20 "n3 alone to be named" says "(cannot use this feature until all nodes support it|waits until all members know it): n3 has version" use
 else
     test_case "features of the previous release work in a mixed cluster" wait_for 20 "the deploy" use
 fi

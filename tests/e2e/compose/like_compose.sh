@@ -101,7 +101,7 @@ test_case "run takes a service's environment, mounts, secrets and networks" prin
 test_case "run of a service exits with the command's status" exits_with 7 "" run --service web sh -c 'exit 7'
 only_its_services() { [ "$(w 1 ls --json shop | jq length)" = 3 ] && in_shop plan --exit-code; }
 test_case "run of a service leaves the stack as it was" wait_for 10 "the jobs' removal" only_its_services
-test_case "run of a service refuses an option that it would drop" exits_with 2 "can be run only with" run --memory 1g web true
+test_case "run of a service refuses an option that it would drop" exits_with 2 "running a service accepts only" run --memory 1g web true
 interrupted() {
     local pid
     w 1 stop shop.cache || return 1

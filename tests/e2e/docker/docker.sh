@@ -96,7 +96,7 @@ test_case "a service by its name" soon '^x$' inside app wget -qO- http://db/star
 test_case "a folder keeps a container on the called member" prints '^app$' d ps -f label=wherry.node=n1 --format '{{.Names}}'
 test_case "compose run" prints '^x' dc run --rm -T --no-deps app wget -qO- http://db/starts </dev/null
 test_case "a change keeps port and anonymous volume" eval 'VERSION=2 dc up -d && soon "^xx$" page 8082'
-test_case "a deploy does not duplicate Compose's containers" says "Compose has a container for shop.*compose down" w 1 deploy -f "$file"
+test_case "a deploy does not duplicate Compose's containers" says "cannot deploy shop.*Compose has a container for it.*compose down" w 1 deploy -f "$file"
 test_case "a volume on another node than a host path is named" says "volume shop_data is on n2.*--label wherry.node=n2" \
     d run --rm -v shop_data:/data -v "$LAB_RUN/projects:/out" $image true
 test_case "down" dc down -v
@@ -119,7 +119,7 @@ remote() { DOCKER_HOST=tcp://$PREFIX.1:2376 DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH
 link=$LAB_RUN/link.sock
 test_case "it has the rights of the daemon's socket" [ "$(stat -c '%a %g' "$LAB_RUN/1/docker.sock")" = "$(stat -c '%a %g' "$LAB_RUN/1/wherry.sock")" ]
 test_case "a service mounts the socket" w 1 deploy -f "$file"
-test_case "compose up does not duplicate a deployed service" says "tools.agent is deployed as a Wherry service" \
+test_case "compose up does not duplicate a deployed service" says "tools.agent is a Wherry service" \
     d create -l com.docker.compose.project=tools -l com.docker.compose.service=Agent -l com.docker.compose.oneoff=False $image
 test_case "compose run may use a deployed service's name" \
     d run --rm -l com.docker.compose.project=tools -l com.docker.compose.service=agent -l com.docker.compose.oneoff=True $image true

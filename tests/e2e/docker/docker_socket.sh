@@ -32,7 +32,7 @@ call() { # call SOCKET PATH [CURL-OPTION...]: the response and its status on one
 has() { # has ACCESS CONTAINER
     local path
     path=$(path_in "$2" /s) && call "$path" containers/json >/dev/null || return 1
-    if [ "$1" = admin ]; then call "$path" volumes; else says "has viewer access" call "$path" volumes; fi
+    if [ "$1" = admin ]; then call "$path" volumes; else says "this Docker socket is read-only" call "$path" volumes; fi
 }
 prints() { # prints PATTERN COMMAND...
     local out

@@ -52,7 +52,7 @@ upgrade 2
 test_case "an old node refuses a source" says "upgrade" add 1
 test_case "so does a new node while others are old" says "upgrade" add 2
 for n in 1 2; do
-    test_case "a generated secret is refused on n$n" says "upgrade|support this feature first" w "$n" deploy -f "$work/private/compose.yaml" shop
+    test_case "a generated secret is refused on n$n" says "upgrade|support this feature first|until all nodes support it" w "$n" deploy -f "$work/private/compose.yaml" shop
 done
 site plain v1
 test_case "an ordinary file is deployed through the new node" w 2 deploy -f "$work/plain/compose.yaml"

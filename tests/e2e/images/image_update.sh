@@ -53,7 +53,7 @@ load busybox 1
 w 1 image tag demo/busybox:1 "$registry/private:1" >/dev/null
 w 1 deploy -d -f "$(compose home <<<"{name: home, services: {app: {image: '$registry/private:1', deploy: {replicas: 0}}}}")" >/dev/null 2>&1
 asked() { grep -q /v2/private/ "$LAB_RUN/registry.log"; }
-test_case "no registry learns the name of a loaded image" eval 'w 1 image outdated | grep "home.app .* loaded image" && not asked'
+test_case "no registry learns the name of a loaded image" eval 'w 1 image outdated | grep "home.app .* may come from .docker load" && not asked'
 test_case "until its service is named" eval 'w 1 image outdated home.app && wait_for 20 "the question" asked'
 
 tag new 1.2.9 1.2.10 1.3.0 2.0.0 2.1.0-rc1 stable
@@ -68,7 +68,7 @@ test_case "newer versions" outdated web "$newer"
 test_case "from a registry that lists them in pages" outdated paged "$newer"
 test_case "a tag that has moved" outdated same .moved
 test_case "not so an index with the same image in it" outdated multi '.state == "current"'
-test_case "nobody is asked about an image that is never pulled" outdated own '.reason == "its pull_policy is never"'
+test_case "nobody is asked about an image that is never pulled" outdated own ".reason == \"no registry to check: the service's pull_policy is never\""
 test_case "the names alone" eval '[ "$(w 1 image outdated -q | sort | xargs)" = "shop.paged shop.same shop.web" ]'
 
 test_case "a mistake is shown with its place" says "compose.yaml:9:.*patch" w 1 deploy -f "$(stack '{only: small}' false)"

@@ -134,7 +134,7 @@ by_cloudflare() {
         served cloud.test 1 && served x.cloud.test 1 && served x.a.b.cloud.test 1 && only_foreign cloud.test
 }
 test_case "Cloudflare's API: a wrong token, then a name and its wildcards" by_cloudflare
-other_account() { site 1 far far.shop.test:80 && complains "no active zone" && drop far; }
+other_account() { site 1 far far.shop.test:80 && complains "cannot access any active DNS zone" && drop far; }
 test_case "a zone that the token does not have is reported" other_account
 rotated() { w 1 key rotate && w 1 ingress set --email ops@example.org && renewed cloud.test w 1 ingress renew cloud.test; }
 test_case "the credentials survive a new cluster key and other settings" rotated

@@ -54,7 +54,7 @@ fills_cpu() {
     cli quota set old cpus=0.05 && cli restart old &&
         cli exec old.app sh -c 'timeout 300 sh -c "while :; do :; done" >/dev/null 2>&1 &' &&
         eventually shows 'CPU throttled by the quota of stack old' cli ps old &&
-        eventually shows 'throttled at its CPU limit' cli why old
+        eventually shows "throttled at this quota's CPU limit" cli why old
 }
 
 removal_frees_them() {

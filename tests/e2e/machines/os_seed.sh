@@ -43,7 +43,7 @@ truncate -s 2G booted.img
 echo ',100M' | sfdisk -q --append booted.img 2>/dev/null
 refused() { says "$1" seed -o out/x.img "${@:2}"; }
 test_case "an existing file is kept" says 'already exists.*--force' seed os/disk.img --name other -o n2.img
-test_case "the image itself is never the output" says 'another file' seed os/disk.img --name other -o os/disk.img --force
+test_case "the image itself is never the output" says 'must not be the disk image itself' seed os/disk.img --name other -o os/disk.img --force
 test_case "a name that is taken is refused" refused 'n2 already exists.*--replace' os/disk.img --name n2
 test_case "so is a seeded image" refused 'seeded already' n2.img --name other
 test_case "a booted one" refused 'has been booted' booted.img --name other

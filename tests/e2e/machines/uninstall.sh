@@ -100,8 +100,8 @@ daemon_stop 2
 mine=$LAB_DATA/mine
 mkdir -p "$mine/"{identity,images,volumes} && mount -t tmpfs volumes "$mine/volumes" && echo mine | tee "$mine/"{images,volumes}/1 >/dev/null
 test_case "a daemon refuses a directory with the user's images, but not for a disk with volumes" \
-    says 'other data .*\(images\)' in_host 1 timeout 20 "$WHERRY" node --data "$mine" --run "$LAB_RUN/mine"
-test_case "uninstall refuses it too" says 'other data' in_host 1 "$WHERRY" uninstall --data "$mine" --run "$LAB_RUN/mine" --yes
+    says 'files that are already there \(images\)' in_host 1 timeout 20 "$WHERRY" node --data "$mine" --run "$LAB_RUN/mine"
+test_case "uninstall refuses it too" says 'files that are already there' in_host 1 "$WHERRY" uninstall --data "$mine" --run "$LAB_RUN/mine" --yes
 test_case "the user's images are still there" grep -q mine "$mine/images/1"
 umount "$mine/volumes"
 

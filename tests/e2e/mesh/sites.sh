@@ -17,10 +17,10 @@ has_labels() { # has_labels NODE "KEY=VALUE ...": those that users set
 sets_labels() { w 3 node label n2 site=home disk=ssd old=1 && w 1 node label --rm old n2 && has_labels n2 "disk=ssd site=home"; }
 test_case "labels are set and removed" sets_labels
 test_case "node ls shows the site" shows 'n2 .* home$' w 1 node ls
-test_case "a label of the daemon is refused" says 'set by the daemon of n1.*--label' w 1 node label n1 site=home
+test_case "a label of the daemon is refused" says 'the daemon of n1 sets it.*--label' w 1 node label n1 site=home
 test_case "a reserved label is refused" says 'reserved' w 1 node label n2 wherry.drbd=8.4
 test_case "a word without a value is refused" says 'expected KEY=VALUE' w 1 node label n2 site
-test_case "the node's name comes first" says 'name comes first' w 1 node label site=home n2
+test_case "the node's name comes first" says 'name is missing before the label' w 1 node label site=home n2
 warns_of_case() {
     w 1 node label n3 Site=home site=Home 2>&1 | grep -cE "only 'site' sets|not the site of n2" | grep -x 2 &&
         w 1 node label --rm Site --rm site n3

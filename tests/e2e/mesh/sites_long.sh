@@ -37,7 +37,7 @@ if [ "$RELEASE" != 0.8.0 ]; then
     test_case "labels are set while a node runs release 0.9.0" labels
     test_case "that node knows them" soon site_is 1 n1 cloud
 fi
-test_case "prefer waits for the upgrade" says 'all nodes must support this feature first: .*n1' w 2 deploy -f "$file"
+test_case "prefer waits for the upgrade" says 'cannot use this feature until all nodes support it: .*n1' w 2 deploy -f "$file"
 stop_for_upgrade 1
 daemon_start 1
 [ "$RELEASE" != 0.8.0 ] || soon labels

@@ -136,7 +136,7 @@ test_case "and the new cluster can rotate its key" w 1 key rotate
 lose_cluster
 test_case "without the old key, the restore says what is lost" grep -- --old-key <(w 1 restore "$LAB_RUN/open.backup")
 test_case "status names the lost secret" wait_for 60 "the problem" unwell "shop.web.*(lost in a restore|has no content)" 1
-test_case "the age key is reported as lost" says "its key was lost" deploy
+test_case "the age key is reported as lost" says "the age key for this sops file was lost" deploy
 encrypt_all
 test_case "the password is not generated again" says "shop_db was lost in a restore" deploy
 test_case "it can be set by hand" w 1 secret update shop_db - <<<"$password"

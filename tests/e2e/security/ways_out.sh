@@ -226,7 +226,7 @@ a deployer cannot update that service's config                | config job is us
 a deployer cannot update that service's secret                | secret job is used by | update secret                | job       | plain
 a deployer cannot mount that service's volume                 | also mounted by       | mount_external               | shop_data | shop_spare
 ROWS
-test_case "an admin cannot point a deployer's mount at the host by accident" as admin "would also apply to other.a" \
+test_case "an admin cannot point a deployer's mount at the host by accident" as admin "which other.a also mounts" \
     eval "role=deployer mount_external shop_spare && by_cli '{services: {plain: {$idle, volumes: [spare:/x]}}, volumes: {spare: {driver_opts: {type: none, o: bind, device: $host_dir}}}}'"
 
 # --- API methods that reach a node's files or tasks -------------------------------------------------

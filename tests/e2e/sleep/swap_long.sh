@@ -127,7 +127,7 @@ half_made() {
 test_case "what a crash left half made is replaced" half_made
 
 too_large() {
-    restart 1 --swap 1024g && wait_for 20 "the warning" finding 1 "do not fit" && ours_is 1/swap/96m
+    restart 1 --swap 1024g && wait_for 20 "the warning" finding 1 "does not fit" && ours_is 1/swap/96m
 }
 if [ "$(df --output=avail -BG "$LAB_DATA" | tail -1 | tr -dc 0-9)" -lt 1000 ]; then
     test_case "a size that the disk cannot hold is reported, and the old file stays" too_large

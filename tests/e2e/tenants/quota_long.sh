@@ -43,7 +43,7 @@ follows_use() {
 lowered_below_use() {
     local before
     before=$(identity shop)
-    cli quota set shop memory=64m && eventually unwell 'its tasks use memory 1[0-9]{2} MiB \(quota 64 MiB\)' 1 &&
+    cli quota set shop memory=64m && eventually unwell 'the tasks under this quota use memory 1[0-9]{2} MiB \(quota 64 MiB\)' 1 &&
         eventually limit_is 2 quota.stack-shop 111 130 && cannot_take shop.web 40 &&
         [ "$(identity shop)" = "$before" ] && cli exec shop.web rm /dev/shm/first /dev/shm/second &&
         eventually limit_is 2 quota.stack-shop 16 48 && eventually cli status

@@ -25,7 +25,7 @@ test_case "run says what to set up" says "wherry-vm setup" w 1 container run --p
 deploy big 'runtime: vm' 'mem_reservation: 32000g' >/dev/null
 test_case "why: not set up" wait_for 20 "the reason" because big "cannot run virtual machines: run 'wherry-vm setup'"
 mkdir "$LAB_DATA/1/vm" && restart
-test_case "why: the member's own reason" wait_for 20 "the reason" because big "cannot run virtual machines: no guest kernel"
+test_case "why: the member's own reason" wait_for 20 "the reason" because big "cannot run virtual machines: no kernel for virtual machines is installed"
 test_case "setup refuses what is no kernel" says "not a Linux kernel" setup --kernel "$0"
 test_case "and changes nothing" is "$(ls "$LAB_DATA/1/vm")" ""
 grep -qwE 'vmx|svm' /proc/cpuinfo ||

@@ -76,7 +76,7 @@ mkdir "$LAB_DATA"/disk{1,2}/rows && echo row >"$LAB_DATA/disk1/rows/1"
 w 1 deploy -d -f "$(compose db <<<"services: {a: {$box, volumes: ['$srv/rows:/db']}}")" >/dev/null
 soon '^n1$' nodes db
 w 1 stop db >/dev/null
-test_case "set-home warns when the data was not copied" prints "n2 has not reported any data" w 1 path set-home "$srv/rows" n2
+test_case "set-home warns when the data was not copied" prints "n2 seems to have no data" w 1 path set-home "$srv/rows" n2
 w 1 start -d db >/dev/null
 test_case "the task waits on the new home" soon "$srv/rows has held data but" w 1 ps db
 test_case "start-empty lets it start there" prints "had on n2" w 1 volume start-empty "$srv/rows"
@@ -101,7 +101,7 @@ test_case "one with only a path of its own stays on the called node" prints '^n2
 d 1 create --name db -v /data $image true >/dev/null
 test_case "a backup with --volumes-from lands on the called node" d 1 run --rm --volumes-from db -v "$srv:/backup" $image touch /backup/db.tar
 test_case "the backup is there" test -e "$LAB_DATA/disk1/db.tar"
-test_case "a bind mount is refused rather than taken to another node" says 'container db is on node n1' d 2 run --rm --volumes-from db -v "$srv:/backup" $image true
+test_case "a bind mount is refused rather than taken to another node" says 'cannot share with db on node n1' d 2 run --rm --volumes-from db -v "$srv:/backup" $image true
 
 # --- directories that driver_opts bind ---------------------------------------------------------------
 mkdir "$LAB_DATA"/disk{1,2}/{one,two} && echo 1 >"$LAB_DATA/disk1/one/f" && echo 2 >"$LAB_DATA/disk2/two/f"
@@ -123,7 +123,7 @@ is_marked() { rm -f "$LAB_RUN/backup" && w 1 backup "$LAB_RUN/backup" && grep -q
 wait_for 30 "the mark" is_marked
 host_kill 2
 soon '^n2 down' w 1 node ls --format '{name} {status}'
-test_case "start-empty names abandon if the home is down" says "n2, which is down.*wherry volume abandon" w 1 volume start-empty "$srv/rows"
+test_case "start-empty names abandon if the home is down" says "its node n2 is down.*wherry volume abandon" w 1 volume start-empty "$srv/rows"
 w 1 node rm --yes n2 >/dev/null
 test_case "abandon takes the path of a removed node's volume" prints "had on n2" w 1 volume abandon "$srv/two"
 finish

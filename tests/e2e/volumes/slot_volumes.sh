@@ -141,7 +141,7 @@ test_case "prune keeps the data of a stopped service" equal "$(current_volume "$
 test_case "rm refuses the data of a stopped service" says "use --force" cli volume rm --node "n$node" "$volume"
 rm -r "${LAB_DATA:?}/$node/volumes/${volume:?}"
 cli start --detach app >/dev/null
-test_case "a task waits when its data was deleted" wait_for 30 "the reason" prints "its data is gone" cli ps app
+test_case "a task waits when its data was deleted" wait_for 30 "the reason" prints "the task's data is gone" cli ps app
 restore() { cli stop app && cli volume restore --node "n$node" "$volume" "$LAB_RUN/data.tar" && cli start app; }
 test_case "a slot volume can be restored" survives $db two restore
 

@@ -20,7 +20,7 @@ restores_offsite_layout() {
     local top=$LAB_RUN/got
     mkdir -p "$top/volumes/shop/data/sub" && echo row >"$top/volumes/shop/data/sub/a" &&
         tar -czf "$top.tar" -C "$top" volumes/shop/data/sub &&
-        says "is from 'wherry backup get'" v restore --force data "$top.tar" && [ -s "$LAB_DATA/1/volumes/data/x" ] &&
+        says "cannot restore an archive from 'wherry backup get'" v restore --force data "$top.tar" && [ -s "$LAB_DATA/1/volumes/data/x" ] &&
         tar -c -C "$top" . | v restore nested - && grep -x row "$LAB_DATA/1/volumes/nested/volumes/shop/data/sub/a" &&
         tar -c -C "$top"/volumes/*/data . | v restore flat - && grep -x row "$LAB_DATA/1/volumes/flat/sub/a" &&
         v rm nested flat

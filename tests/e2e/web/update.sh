@@ -88,7 +88,7 @@ test_case "mounts, secrets and the built image are as they were" [ "$(rest)" = "
 revision=$(open_files shop | jq .revision)
 advice="run 'wherry deploy' in .*/shop"
 test_case "a new mount is refused" has "status [1-9].*mount of ./other is new or changed.*$advice" update '.text |= sub("./site:"; "./other:")'
-test_case "a changed build is refused" has "status [1-9].*worker: its build is new or changed.*$advice" update '.text |= sub("context: worker"; "context: .")'
+test_case "a changed build is refused" has "status [1-9].*worker here, and its build settings are new or changed.*$advice" update '.text |= sub("context: worker"; "context: .")'
 test_case "a mounted file cannot be replaced" has 'status [1-9].*site/index.html would have no effect' with_file site/index.html new
 test_case "an unused variable is refused" has 'status [1-9].*variable COLUR would have no effect' update '.variables = "COLUR=x"'
 test_case "a mistake has its file and line" has 'status [1-9].* compose.yaml:7:' update '.text |= sub("image:"; "imge:")'
@@ -102,8 +102,8 @@ other plain 'init: true'
 other host 'privileged: true'
 other large "labels: {a: b}}, #$(printf '%0140000d' 0)"$'\n'" b: {image: 'demo/busybox:1', deploy: {replicas: 0}"
 test_case "a deployer gets the files of a plain stack" has 'init: true' as "$deployer" open_files plain
-test_case "but not those of a stack with access to its node" has '^\["",".*require the admin role' \
+test_case "but not those of a stack with access to its node" has '^\["",".*files requires the admin role' \
     jq -c '[.text, .problem]' <(as "$deployer" open_files host)
-test_case "nor an update of it" has 'require the admin role' as "$deployer" update '.stack = "host" | .revision = 1'
+test_case "nor an update of it" has 'files requires the admin role' as "$deployer" update '.stack = "host" | .revision = 1'
 test_case "files that are too large are deployed, and the editor says so" has 'too large to store' open_files large
 finish

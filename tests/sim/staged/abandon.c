@@ -129,7 +129,8 @@ STAGED_RUN(abandon_cancels_a_restore_only_if_the_volume_has_no_other_data)
     succeeds(via, "node rm --yes --force n%d", home + 1);
     succeeds(via, "volume restore -d app_data --at latest --node n%d", via + 1);
     world->target_away = true;
-    expect(lines(exits(CONFLICT, via, "volume abandon app_data"), "on its way"));
+    expect(lines(exits(CONFLICT, via, "volume abandon app_data"),
+                 "while it is being restored from a backup"));
     expect(lines(exits(CONFLICT, via, "volume cancel app_data"), "abandon --force app_data"));
     within(600, lines(wherry(via, "status")->output, "being retried"));
     expect(running("db") == 0);

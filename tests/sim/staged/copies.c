@@ -272,7 +272,7 @@ STAGED_RUN(copies_have_their_min_size)
     expect(lines(wherry(N1, "deploy -f shop/compose.yaml")->output, "smaller min-size"));
     succeeds(N1, "quota set shop disk=15g");
     write_shop("", "min-size: 8g");
-    expect(lines(wherry(N1, "deploy -f shop/compose.yaml")->output, "over the disk quota"));
+    expect(lines(wherry(N1, "deploy -f shop/compose.yaml")->output, "exceeds the disk quota"));
 }
 
 STAGED_RUN(a_volume_that_went_back_to_one_copy_is_missed_before_any_task_has_used_it)

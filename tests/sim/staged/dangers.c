@@ -56,7 +56,7 @@ static void expect_held(const char *why)
 {
     expect(lines(exits(1, N1, "git sync app"), "%s.*'wherry git sync --force app'", why));
     expect(lines(succeeds(N1, "git ls"), "^app .* held "));
-    expect(lines(exits(1, N1, "status"), "is held: .*%s", why));
+    expect(lines(exits(1, N1, "status"), "is held back from deployment: .*%s", why));
     expect(lines(wherry(N1, "status --json")->output, "git_commit_held"));
 }
 

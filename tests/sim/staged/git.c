@@ -138,7 +138,7 @@ STAGED_RUN(git_keeps_a_rollback_until_a_commit_changes_the_stack)
     expect(running_release() == 1);
     expect(lines(succeeds(N1, "git ls"), "0001000 +rolled back"));
     expect(lines(succeeds(N1, "ls"), "app.web.*0001000"));
-    expect(lines(succeeds(N1, "status"), "it was rolled back"));
+    expect(lines(succeeds(N1, "status"), "the stack was rolled back"));
     succeeds(N1, "git sync --force app");
     pass_time(CALM_MS);
     expect(running_release() == 2);

@@ -76,7 +76,7 @@ STAGED_RUN(owners_a_new_stack_does_not_land_in_the_volume_of_a_tenant)
     tenant_deploys(0, WEB("volumes: ['prod_data:/v']", "volumes: {prod_data: {}}"));
     expect(lines(
         admin_deploys(EXISTS, "shop_prod", WEB("volumes: ['data:/v']", "volumes: {data: {}}")),
-        "shop_prod_data belongs to stack shop"));
+        "shop_prod_data: it belongs to stack shop"));
     admin_deploys(
         0, "shop_prod",
         WEB("volumes: ['shop_prod_data:/v']", "volumes: {shop_prod_data: {external: true}}"));
@@ -154,7 +154,8 @@ STAGED_RUN(owners_a_token_serves_only_its_domains_and_nobody_else_does)
     tenant_deploys(0, str_printf(site, "joann.test"));
     token = must_succeed(user_command_run(
         N1, "token create -q --role deployer --stack shop --domain *.shop.ann.test"));
-    expect(lines(tenant_deploys(DENIED, str_printf(site, "free.test")), "not in a domain"));
+    expect(lines(tenant_deploys(DENIED, str_printf(site, "free.test")),
+                 "outside the domains that this token may use"));
     tenant_deploys(DENIED, str_printf(site, "*.ann.test"));
     tenant_deploys(0, str_printf(site, "shop.ann.test"));
     expect(lines(succeeds(N1, "token ls"), "shop at shop.ann.test"));
@@ -183,7 +184,7 @@ STAGED_RUN(owners_a_tenant_has_only_a_share_of_subnets_and_secrets)
     expect(lines(succeeds(N1, "quota ls"), "networks 20 / 20, secrets 0"));
     succeeds(N1, "quota rm shop");
     expect(lines(tenant_deploys(DENIED, WEB("ports: ['9000-9200:9000-9200']", "")),
-                 "share of stack shop: ports 201"));
+                 "default limits of stack shop: ports 201"));
     succeeds(N1, "quota set shop ports=201");
     tenant_deploys(0, WEB("ports: ['9000-9200:9000-9200']", ""));
 }

@@ -54,10 +54,10 @@ STAGED_RUN(previews_prefer_their_variables_to_those_of_production)
     begin(file);
     succeeds(N1, ADD " -e FOR=production -e ZONE=UTC -e UNUSED=1" URL);
     within(30, is_for("shop-cart", "preview") && is_for("shop", "production"));
-    within(30, lines(succeeds(N1, "git ls"), "has production's value of ZONE;"));
+    within(30, lines(succeeds(N1, "git ls"), "uses production's value of ZONE;"));
     succeeds(N1, "git set shop --preview-env FOR=staging --preview-env ZONE=CET");
     within(60, is_for("shop-cart", "staging") && is_for("shop", "production"));
-    within(30, !lines(succeeds(N1, "git ls"), "has production's value"));
+    within(30, !lines(succeeds(N1, "git ls"), "uses production's value"));
 }
 
 static int preview_runs;

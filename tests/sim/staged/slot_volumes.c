@@ -393,7 +393,7 @@ static void replace_with_empty_directory(const char *keys, const char *volumes)
     expect(rename(path, machine_path(machine_of(path), DATA_DIR "/aside")) == 0);
     expect(mkdir(path, 0755) == 0);
     succeeds(N1, "start -d app.db");
-    within(10, lines(succeeds(N1, "ps app"), "its data is gone"));
+    within(10, lines(succeeds(N1, "ps app"), "the task's data is gone"));
     pass_time(10000);
     expect(running("db") == 0);
     succeeds(machine_of(path), "volume restore %s /server/data.tar", name);
@@ -419,7 +419,7 @@ STAGED_RUN(slot_volumes_stay_missing_after_a_failed_restore_until_they_are_renew
     expect(file_remove_tree(path, NULL) == 0);
     expect(truncate(machine_path(home, "/server/data.tar"), ROWS_MAX + 1) == 0); /* unreadable */
     succeeds(N1, "start -d app.db");
-    within(10, lines(succeeds(N1, "ps app"), "its data is gone"));
+    within(10, lines(succeeds(N1, "ps app"), "the task's data is gone"));
     expect(wherry(home, "volume restore %s /server/data.tar", strrchr(path, '/') + 1)->status != 0);
     pass_time(10000);
     expect(file_exists(path) && running("db") == 0);

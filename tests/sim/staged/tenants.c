@@ -62,7 +62,8 @@ STAGED_RUN(an_endless_dump_holds_up_only_its_own_stack_until_it_is_canceled)
 {
     overtake("x-wherry: {backup: {dump: [stall]}}");
     expect(lines(succeeds(N1, "backup cancel blog"), "Canceled the backup job"));
-    within(10, lines(succeeds(N1, "backup ls"), "^blog_data .* failed: an admin canceled it"));
+    within(10, lines(succeeds(N1, "backup ls"),
+                     "^blog_data .* failed: an admin canceled the backup job"));
     pass_time(60000);
     expect(wherry(N1, "backup cancel blog_data")->status != 0);
 }

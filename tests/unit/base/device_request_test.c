@@ -97,8 +97,9 @@ static void a_request_that_a_node_cannot_satisfy_says_what_it_lacks(void **state
     check_rows(rows, ARRAY_SIZE(rows));
     LIST_ADD(broken.cdi_errors) = str_copy("/etc/cdi/x.yaml: kind is missing");
     cleanup_free char *got = outcome("all", &broken);
-    assert_string_equal(got,
-                        "has no GPU, but an invalid CDI file: /etc/cdi/x.yaml: kind is missing");
+    assert_string_equal(
+        got,
+        "has no GPU, possibly because a CDI file is invalid: /etc/cdi/x.yaml: kind is missing");
 }
 
 static void an_invalid_gpus_option_is_refused(void **state)

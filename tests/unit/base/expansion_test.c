@@ -84,7 +84,8 @@ static void growth_is_limited(void **state)
     (void)state;
     assert_int_equal(expand_chain(EXPANSION_DEPTH_MAX, 100, "", &err), 0);
     assert_int_equal(expand_chain(EXPANSION_DEPTH_MAX + 1, 1, "x", &err), ERR_TOOBIG);
-    assert_string_equal(err.msg, "variable V0: references are nested too deeply (limit 32)");
+    assert_string_equal(err.msg,
+                        "variable V0: $(NAME) references are nested too deeply (limit 32)");
     assert_int_equal(expand_chain(20, 10, "x", &err), ERR_TOOBIG);
     assert_non_null(strstr(err.msg, "limit 128 KiB"));
     assert_int_equal(expand_chain(20, 1, large, &err), 0);

@@ -51,7 +51,8 @@ static void mistakes_are_named(void **state)
         {SCRATCH("target: a"), "target 'a'"},
         {SCRATCH("target: /a, subpath: ../b"), "subpath"},
         {SCRATCH("target: /a, size: 1m"), "requires 'memory: true'"},
-        {SCRATCH("target: /a}, {name: a, target: /b, memory: true"), "all of its mounts"},
+        {SCRATCH("target: /a}, {name: a, target: /b, memory: true"),
+         "all mounts of this scratch directory"},
         {"volumes: [/a]\n    " SCRATCH("target: /a"), "duplicate mount point"},
     };
     (void)state;

@@ -587,7 +587,7 @@ static void warnings_do_not_refuse(void **state)
     assert_true(
         str_starts(errors.warnings[1].text, "c.yaml:2:32: services.w.user: variable 'NONE' is no"));
     assert_true(str_starts(errors.warnings[2].text,
-                           "c.yaml:2:54: services.w.command: this is not run in a shell"));
+                           "c.yaml:2:54: services.w.command: the command is not run in a shell"));
     compose_project_release(&project);
     compose_errors_release(&errors);
 }

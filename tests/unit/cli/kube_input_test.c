@@ -82,7 +82,7 @@ static void a_compose_file_with_a_manifest_in_it_is_no_manifest(void **state)
 static void mistakes_are_reported_with_their_lines(void **state)
 {
     static const struct kube_case errors[] = {
-        {"# nothing\n", "m.yaml: there are no manifests in it"},
+        {"# nothing\n", "m.yaml: the input contains no Kubernetes manifests"},
         {OBJECT("v1", "Namespace", "a"), "there is nothing to run"},
         {POD "---\na: [\n---\nkind: Pod\n", "m.yaml:10:1: expected a Kubernetes object"},
         {POD "---\nservices: {}\n", "m.yaml:8:1: this is a Compose file"},
@@ -238,7 +238,7 @@ static void an_empty_file_to_convert_lacks_manifests(void **state)
     struct compose_errors errors = {0};
     (void)state;
     assert_int_equal(kube_load(&options, &project, &errors), ERR_INVALID);
-    assert_non_null(strstr(errors.items[0].text, "there are no manifests in it"));
+    assert_non_null(strstr(errors.items[0].text, "the input contains no Kubernetes manifests"));
     compose_errors_release(&errors);
 }
 

@@ -49,7 +49,7 @@ static void a_mistake_does_not_open_access(void **state)
     };
     static const struct kube_case warnings[] = {
         {INGRESS("", "tls: [{hosts: [b.test]}], " RULES("number: 80")),
-         "does not list the host a.test, so that is served without HTTPS"},
+         "does not list the host a.test, so that host is served without HTTPS"},
     };
     (void)state;
     check_error(errors, ARRAY_SIZE(errors));

@@ -275,11 +275,13 @@ static void mistakes_and_obstacles_are_named(void **state)
         {LIMITS("memory: 1GB"), "invalid quantity '1GB'"},
         {LIMITS("example.com/fpga: 1"), "requires a Kubernetes device plugin"},
         {POD("resourceClaims: [{name: gpu}],", ""), "dynamic resource allocation"},
-        {CONTEXTS("runAsNonRoot: true", "runAsUser: 0"), "which is root"},
+        {CONTEXTS("runAsNonRoot: true", "runAsUser: 0"),
+         "must not run as root, but has runAsUser 0"},
         {CONTEXTS("seccompProfile: {type: Localhost, localhostProfile: p}", ""),
          "no seccomp profiles"},
         {CONTEXTS("", "capabilities: {add: [FLY]}"), "'FLY' must be a Linux capability"},
-        {POD("nodeSelector: {kubernetes.io/os: windows},", ""), "does not run on Linux"},
+        {POD("nodeSelector: {kubernetes.io/os: windows},", ""),
+         "an operating system other than Linux"},
         {TERMS(TERM("cores", "Gt", "'4'")), "cannot be compared as numbers"},
     };
     check_error(cases, ARRAY_SIZE(cases));

@@ -126,7 +126,7 @@ static void ports_are_published(void **state)
         {WEB("type: LoadBalancer, ports: [{port: 80}]"), "the ingress needs port 80"},
         {WEB("type: LoadBalancer, ports: [{port: 25}]") POD("b")
              SERVICE("b", "selector: {app: b}, type: LoadBalancer, ports: [{port: 25}]"),
-         "already leads to web"},
+         "already published for web"},
         {WEB("type: LoadBalancer, loadBalancerIP: 192.0.2.1"), "addresses of all nodes"},
     };
     static const struct kube_case refused[] = {

@@ -190,15 +190,16 @@ static void what_needs_a_hand_is_said(void **state)
     static const struct kube_case cases[] = {
         {USER, "run 'wherry volume create data'"},
         {USER CLAIM("volumeName: nas"), "PersistentVolume nas is not in the input"},
-        {USER CLAIM("storageClassName: longhorn"), "a volume is on one node"},
-        {DEPLOYMENT("") CLAIM(""), "no pod of the input mounts it"},
+        {USER CLAIM("storageClassName: longhorn"), "the volume is not replicated"},
+        {DEPLOYMENT("") CLAIM(""), "no pod in the input mounts it"},
         {TEMPLATES("") PV("p", "1Gi", NFS), "is not used"},
         {WORKLOAD("Deployment", "replicas: 2,", VOLUME(CLAIMED), AT("")) CLAIM(""),
          "all 2 replicas write"},
         {WORKLOAD("DaemonSet", "", VOLUME(CLAIMED), AT("")) CLAIM(""), "each node gets a separate"},
         {FILES MOUNT("configMap: {name: cm}", "subPath: c"), "has no file 'c'"},
         {MOUNT("emptyDir: {sizeLimit: 1Gi}", ""), "sizeLimit"},
-        {MOUNT("projected: {sources: [{serviceAccountToken: {path: t}}]}", ""), "no API server"},
+        {MOUNT("projected: {sources: [{serviceAccountToken: {path: t}}]}", ""),
+         "no Kubernetes API server"},
         {MOUNT("downwardAPI: {items: [{path: n, fieldRef: {fieldPath: metadata.name}}]}", ""),
          "all replicas get the same file"},
     };
@@ -237,7 +238,7 @@ static void mistakes_and_obstacles_are_named(void **state)
     static const struct kube_case cases[] = {
         {CONTAINER(AT("")), "the pod has no volume 'v'"},
         {MOUNT("iscsi: {lun: 0}", ""), "volumes of type iscsi are not supported"},
-        {MOUNT("hostPath: {path: /var/log/pods}", ""), "only on the nodes of Kubernetes"},
+        {MOUNT("hostPath: {path: /var/log/pods}", ""), "only on Kubernetes nodes"},
         {MOUNT("emptyDir: {}", "subPath: a/../.."), "must not contain '..'"},
         {FILES MOUNT("configMap: {name: cm, items: [{key: a, path: ../a}]}", ""),
          "must not contain '..'"},

@@ -175,7 +175,7 @@ static void what_would_mislead_is_refused(void **state)
         {CRON(""), "'schedule' is required"},
         {CRON("schedule: soon,"), "'soon' has 1 field"},
         {OBJECT("apps/v1", "Deployment", "web", "spec: {}"), "requires spec.template.spec"},
-        {OBJECT("v1", "Pod", "web", "spec: {containers: []}"), "requires containers"},
+        {OBJECT("v1", "Pod", "web", "spec: {containers: []}"), "requires at least one container"},
     };
     check_error(cases, ARRAY_SIZE(cases));
 }

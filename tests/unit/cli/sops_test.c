@@ -105,7 +105,7 @@ static void a_changed_file_is_refused(void **state)
         {"app.env", "EMPTY=\n", "EMPTY=\nMORE=1\n", "MAC mismatch"},
         {"app.env", "lastmodified=2", "lastmodified=1", "MAC mismatch"},
         {"app.env", "\nPASSWORD=", "\nOTHER=", "the value of 'OTHER' is damaged"},
-        {"app.env", "\nsops_mac=", "\n#", "metadata of sops is missing"},
+        {"app.env", "\nsops_mac=", "\n#", "sops metadata is missing"},
         {"app.env", "\nEMPTY=", "\n<<<<<<< HEAD\nEMPTY=", "line 7: expected NAME=VALUE"},
         {"app.env", "FILE-----\\nYWdl", "FILE-----\\nYWdm", "age key entry is damaged"},
         {"app.env", "sops_version", "sops_key_groups__list_0", "several key groups"},

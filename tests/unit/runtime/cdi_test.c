@@ -152,7 +152,8 @@ static void an_invalid_file_is_listed_and_affects_no_other(void **state)
     cdi_inventory(dirs, NULL, &inventory);
     assert_int_equal(inventory.cdi_errors_n, 3);
     assert_has(inventory.cdi_errors[0], "/etc/a.json: line 1: ");
-    assert_has(inventory.cdi_errors[1], "/etc/c.yml: the name must end in .yaml");
+    assert_has(inventory.cdi_errors[1],
+               "/etc/c.yml: the file is ignored, because its name must end in .yaml");
     assert_has(inventory.cdi_errors[2], "/run/d.json: not a regular file");
     assert_resolves("a.org/gpu=x", "A=1");
 }

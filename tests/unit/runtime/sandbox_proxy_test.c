@@ -17,10 +17,11 @@ static void a_build_gets_only_a_proxy_that_it_reaches_without_a_login(void **sta
         {"", ""},
         {"http://198.51.100.7:3128/", "http://198.51.100.7:3128/"},
         {"198.51.100.7:3128", "198.51.100.7:3128"},
-        {"http://ann:secret@198.51.100.7", "its address contains a login"},
+        {"http://ann:secret@198.51.100.7",
+         "the proxy's address contains a login, which every Dockerfile could read"},
         {"http://localhost:3128", "builds cannot reach 127.0.0.1"},
         {"http://203.0.113.2:3128", "builds cannot reach 203.0.113.2"},
-        {"http://[2001:db8::1]:3128", "it has no IPv4 address"},
+        {"http://[2001:db8::1]:3128", "the proxy has no IPv4 address"},
     };
     struct network_prefix nodes;
     (void)state;

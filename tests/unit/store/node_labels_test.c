@@ -52,9 +52,12 @@ static void a_refused_edit_changes_nothing(void **state)
         struct pair label;
         const char *message;
     } cases[] = {
-        {{"zone", "a"}, "set by the daemon"}, {{"a b", "c"}, "invalid label"},
-        {{"", "c"}, "invalid label"},         {{"wherry.drbd", "8.4"}, "reserved"},
-        {{"a", "b\nc"}, "control character"}, {{"ok", "2"}, "more than once"},
+        {{"zone", "a"}, "the daemon of n sets it"},
+        {{"a b", "c"}, "invalid label"},
+        {{"", "c"}, "invalid label"},
+        {{"wherry.drbd", "8.4"}, "reserved"},
+        {{"a", "b\nc"}, "control character"},
+        {{"ok", "2"}, "more than once"},
     };
     cleanup_of(node) struct node node =
         node_of("{\"name\": \"n\", \"labels\": [{\"key\": \"zone\", \"value\": \"b\"}]}");

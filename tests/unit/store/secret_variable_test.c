@@ -34,8 +34,8 @@ static void each_line_is_a_variable(void **state)
         {"export A=1", "line 1 of the secret for the variables * is not NAME=VALUE"},
         {"=1", "line 1 of the secret for the variables * is not NAME=VALUE"},
         {"A=\xff", "the secret for the variables * is not UTF-8 text"},
-        {"# none\n", "the secret for the variables * must have lines NAME=VALUE, and less than 128 "
-                     "KiB of them"},
+        {"# none\n", "the secret for the variables * must contain at least one line NAME=VALUE, "
+                     "and be smaller than 128 KiB"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         cleanup_free char *got = render("*", rows[i][0]);
@@ -50,7 +50,7 @@ static void a_list_is_limited_and_has_no_format(void **state)
     (void)state;
     cleanup_free char *large = str_printf("A=%200000d", 1), *got = render("*", large);
     const struct content_ref ref = {.variable = "*", .format = "{secret}"};
-    assert_non_null(strstr(got, "less than 128 KiB"));
+    assert_non_null(strstr(got, "smaller than 128 KiB"));
     assert_int_equal(secret_variable_check(&ref, &(struct err){0}), ERR_INVALID);
 }
 

@@ -42,7 +42,7 @@ test_case "'volume ls' knows its size" [ "$(volume_field app_db .limit_bytes)" =
 
 fills_up() {
     box 'fallocate -l 400M /logs/full' && says 'No space left' box 'cat /dev/zero >/logs/more' &&
-        await 30 "a finding" unwell 'it is full' 3 && box 'rm /logs/full /logs/more' && await 30 "a good status" w 3 status
+        await 30 "a finding" unwell 'the volume is full' 3 && box 'rm /logs/full /logs/more' && await 30 "a good status" w 3 status
 }
 test_case "a volume with a size gives ENOSPC when it is full, and status says so" fills_up
 
@@ -103,7 +103,7 @@ test_case "a move of one volume takes the other along" moves_back
 
 stays() { # stays COMMAND [VOLUME]: it holds the volume app_logs open while VOLUME is to move
     guest "$p" "$1 >/dev/null 2>&1 & echo \$! >/run/holder" &&
-        says 'stays on .*process [0-9]+ \(sleep\)' w 3 volume move "${2:-app_logs}" "n$s" &&
+        says 'cannot move volume .* off .*process [0-9]+ \(sleep\)' w 3 volume move "${2:-app_logs}" "n$s" &&
         await 60 "the data" arrives "$p" three && guest "$p" "kill \$(</run/holder)" && settles
 }
 test_case "a move is given up while a shell is in the volume" stays "env -C \$DATA/volumes/app_logs sleep 600"
@@ -171,7 +171,7 @@ test_case "status says that the other volume cannot fail over alone" unwell 'can
 gives_up() {
     guest "$s" wherry container run -d --name squatter -v app_db:/v demo/busybox:1 sleep 100000 || return 1
     deploy_app 2 -d
-    await 120 "a finding" unwell 'uses the volume' 3 && await 60 "the data" arrives "$s" five
+    await 120 "a finding" unwell 'the volume while container .* uses it' 3 && await 60 "the data" arrives "$s" five
 }
 test_case "a conversion that a container blocks is given up, and the task goes on" gives_up
 converts_again() { guest "$s" wherry container rm -f squatter && deploy_app 2 && settles && await 60 "the data" arrives "$s" five; }

@@ -159,7 +159,7 @@ def security_settings_that_cannot_be_applied_are_refused():
     refused("INVALID_ARGUMENT", "unknown capability", security={"capabilities": {"drop_capabilities": ["FLY"]}})
     refused("UNIMPLEMENTED", "image volumes", mounts=[{"container_path": "/x", "image": {"image": BUSYBOX}}])
     refused("UNIMPLEMENTED", "ID mappings", mounts=[mount(DIR, "/x", uidMappings=[{"length": 1}])])
-    refused("INVALID_ARGUMENT", "leaves the pod's log directory", log_path="../other/0.log")
+    refused("INVALID_ARGUMENT", "must stay inside the pod's log directory", log_path="../other/0.log")
 
 
 @case

@@ -184,7 +184,7 @@ def on_a_full_disk_new_pods_fail_cleanly_and_old_ones_can_be_removed():
 def a_plugin_that_hangs_is_killed_and_the_address_is_freed():
     write(node.plugin_dir + "/hang", '#!/bin/sh\n[ "$CNI_COMMAND" = DEL ] || sleep 9999\n', 0o755)
     node.network(bridge(), {"type": "hang"})
-    fails("UNKNOWN", "plugin hang: no answer in 60 seconds", node.pod)
+    fails("UNKNOWN", "plugin hang: the plugin did not finish in 60 seconds", node.pod)
     node.check_clean()
 
 

@@ -52,7 +52,7 @@ def what_it_cannot_do_is_refused():
                          ("namespaces of the host", {"security": {"namespace_options": {"ipc": "NODE"}}}),
                          ("AppArmor", {"security": {"apparmor": {"profile_type": "RuntimeDefault"}}}),
                          ("seccomp", {"security": {"seccomp": {"profile_type": "Localhost", "localhost_ref": "/p.json"}}}),
-                         ("protect the path /etc/group", {"security": {"masked_paths": ["/etc/group"]}}),
+                         ("mask the path /etc/group", {"security": {"masked_paths": ["/etc/group"]}}),
                          ("propagate", {"mounts": [{**VOLUME, "propagation": "PROPAGATION_HOST_TO_CONTAINER"}]})):
         fails("UNIMPLEMENTED", text, node.create, pod, **fields)
 

@@ -306,7 +306,7 @@ def a_corrupt_record_costs_only_its_pod_and_a_newer_one_is_left_alone():
     record = f"{node.data}/sandboxes/{bad}.json"
     write(record, '{"version": 2}')
     done = subprocess.run(node.argv, capture_output=True, text=True, timeout=PATIENCE)
-    assert done.returncode != 0 and "a newer wherry-cri wrote it" in done.stderr, done.stderr
+    assert done.returncode != 0 and "written by a newer wherry-cri" in done.stderr, done.stderr
     write(record, '{"vers')
     node.start()
     same((listed(), [(c.id, c.state) for c in node.ListContainers().containers]), ([good], [(kept, RUNNING)]))

@@ -42,7 +42,7 @@ under_pressure() {
 }
 test_case "when swap fills up, status warns, and the daemon and the shims stay in memory" under_pressure
 
-stays_on() { restart --swap off && wait_for 10 "the warning" finding "the old swap file holds" && files_are 128m; }
+stays_on() { restart --swap off && wait_for 10 "the warning" finding "the old swap file: it holds" && files_are 128m; }
 test_case "a file whose content has nowhere to go is not turned off" stays_on
 
 resized() { restart --swap 256m && wait_for 30 "the new file alone" files_are 256m && wait_for 5 "the report" reports 256; }

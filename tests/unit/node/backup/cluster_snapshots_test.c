@@ -99,7 +99,8 @@ static void a_short_lived_successor_may_be_a_rehearsal(void **state)
                                                 AT(90000, "trial", "/state")};
     struct cluster_snapshots choice = CHOICE(snapshots);
     (void)state;
-    assert_refused(choice, ERR_INVALID, "may have been a rehearsal; choose one with --cluster");
+    assert_refused(choice, ERR_INVALID,
+                   "may have been only a trial restore; choose one with --cluster");
     choice.at_ms = 15000;
     assert_state(choice, "10");
     choice.at_ms = 0;
