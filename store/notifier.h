@@ -47,10 +47,10 @@ struct notifier_rules {
  * the finding. */
 struct alert {
     char *level; /* the severity */
-    char *kind;
-    char *about;
-    char *text;
-    char *advice;
+    char *kind; /* the kind of object that has the problem, such as "service" or "volume" */
+    char *about; /* that object's name, such as "shop.web"; "": the cluster */
+    char *text; /* a description of the problem */
+    char *advice; /* what the user can do about it */
     int64_t since_ms;
     char *stack;                     /* the stack that the finding is about */
     char *reason FIELD(.since = 10); /* the reason code (base/reason.h) */
@@ -69,8 +69,8 @@ struct delivery {
     struct alert *alerts;
     size_t alerts_n;
     enum delivery_state state;
-    char *problem;
-    int64_t at_ms;
+    char *problem; /* why the last message failed */
+    int64_t at_ms; /* when @state was set, plus any delay that the receiver asked for */
 } RECORD(delivery);
 
 struct notifier {

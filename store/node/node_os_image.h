@@ -15,7 +15,7 @@ enum {
 struct node_os_image {
     char *version;       /* names the build; "": the node does not run the image */
     int64_t built_ms;    /* when the image's packages were downloaded; 0: unknown */
-    bool on_trial;       /* the node may still fall back to its previous system */
+    bool on_trial;       /* after an update: the node may still fall back to the old image */
     char *failed_update; /* the last version that failed, so that the node fell back; "": none */
 } RECORD(node_os_image);
 

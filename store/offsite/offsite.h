@@ -165,11 +165,11 @@ struct offsite_run {
     char *node;
     int64_t started_ms;
     int64_t ended_ms;
-    char *snapshot;
+    char *snapshot; /* the ID of the restic snapshot that a backup saved */
     enum offsite_method method;
     int64_t files;
     int64_t bytes;
-    int64_t added_bytes;
+    int64_t added_bytes; /* the new data that the run added to the repository */
     char *note;   /* for people: what a drill restored, or a warning */
     char *reason; /* the reason code of a failure (base/reason.h) */
     char *error;  /* "": the run succeeded */
@@ -305,7 +305,7 @@ bool offsite_is_rescue_of(const struct offsite_target *rescue, const struct offs
 /* True when one of the targets in @store is the rescue target of @target. */
 bool offsite_has_rescue(struct store *store, const struct offsite_target *target);
 
-/* Describe the first few backups of @damage for people, as a new string: "shop_db 1a2b3c4d, state
+/* Describe the first @shown backups of @damage for people, as a new string: "shop_db 1a2b3c4d, state
  * 5e6f7a8b and 3 more". */
 char *offsite_damage_names(const struct offsite_damage *damage, size_t shown);
 
@@ -354,8 +354,8 @@ struct offsite_restore {
     enum offsite_kind kind;
     char *destination; /* the item of this cluster that is filled */
     char *source;      /* depends on @origin: see enum data_origin */
-    char *target;
-    char *snapshot;
+    char *target; /* for ORIGIN_BACKUP: the backup target to read from */
+    char *snapshot; /* for ORIGIN_BACKUP: the ID of the snapshot to restore */
     int64_t snapshot_ms;
     enum offsite_method method;
     int64_t bytes; /* of the snapshot; 0: not known */
@@ -367,7 +367,7 @@ struct offsite_restore {
     bool undoing;    /* in EXCHANGING: the old files are being put back; FAILED follows */
     int64_t node_id; /* the node that carries out the restore; 0: none yet */
     char *storage;   /* the volume's name on that node */
-    int64_t percent;
+    int64_t percent; /* how far the copying of the files has got */
     char *kept;   /* the volume in which the replaced data is kept */
     char *note;   /* for people: what is left to do */
     char *reason; /* the reason code of @error */

@@ -2,7 +2,7 @@
 /*
  * offsite_uncovered - list the storage that services mount but off-site backups do not cover.
  *
- * Pure functions; the store's thread.
+ * The code calls each piece of such storage a "gap". Pure functions; the store's thread.
  */
 #ifndef WHERRY_STORE_OFFSITE_OFFSITE_UNCOVERED_H
 #define WHERRY_STORE_OFFSITE_OFFSITE_UNCOVERED_H

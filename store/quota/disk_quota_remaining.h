@@ -22,6 +22,7 @@ enum {
     DISK_STOPS_MAX = 5,
 };
 
+/* One disk quota: its stacks may together use @bytes of space in at most @files files. */
 struct disk_limit {
     char *title;   /* the quota's name, from quota_title() */
     char **stacks; /* the stacks that the quota covers, including git previews */
@@ -42,10 +43,11 @@ struct disk_balance {
     size_t reports_n;
 } RECORD(disk_balance);
 
+/* How a stack's usage compares with its quota. */
 enum disk_level {
-    DISK_BELOW,
+    DISK_BELOW, /* there is room */
     DISK_FULL, /* less than disk_room.margin is left */
-    DISK_OVER,
+    DISK_OVER, /* the quota is exceeded */
 };
 
 struct disk_amount {

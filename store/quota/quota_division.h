@@ -2,7 +2,7 @@
 /*
  * quota_division - divide a quota among the nodes that run its tasks.
  *
- * A node gets what its tasks declare, or for memory what they use if that is more. The rest is
+ * A node gets what its tasks declare (their limits, or else their reservations), or for memory what they use if that is more. The rest is
  * divided in proportion to each node's number of tasks without a limit. Every node works this out
  * from the same state, so the parts add up to at most the quota. Nodes see a new state at different
  * times, so a node must also claim its memory in the state before it uses it (change_quota_claim).
@@ -20,13 +20,14 @@ enum {
     QUOTA_ERROR_MAX = 200,          /* bytes of quota_grant.error */
 };
 
-/* One of the parties among which an amount is divided. */
+/* One of the parties, such as a node, among which an amount is divided. */
 struct quota_sharer {
     int64_t declared; /* the sum of the limits or reservations of the party's tasks */
-    int64_t used;
-    int64_t tasks;     /* the number of tasks, each multiplied by its weight */
+    int64_t used; /* what those tasks use now */
+    /* The number of tasks, each multiplied by its weight. A task of a git preview weighs less than other tasks. */
+    int64_t tasks;
     int64_t unlimited; /* the part of @tasks that has no limit */
-    int64_t part;      /* the result */
+    int64_t part;      /* what the party gets; set by quota_divide() */
 };
 
 /* Divide @total among the @n @sharers, and set the @part of each. The parts add up to at most
@@ -42,6 +43,7 @@ int64_t quota_memory_kept(int64_t used_bytes);
  * at @most_bytes, unless the tasks already use more. */
 int64_t quota_memory_kept_within(int64_t used_bytes, int64_t most_bytes);
 
+/* One node's part of a quota, and the figures that it needs to claim its memory. */
 struct quota_node_part {
     struct quota_amounts limits; /* memory, CPU and processes; each only if the quota limits it */
     int64_t memory_left;         /* what the other nodes' grants leave of the quota */

@@ -4,8 +4,7 @@
  * and rollout behavior. Pure functions; any thread.
  *
  * A deploy hook is a job that runs before or after the other services of a deploy, like a Helm
- * hook. An early sidecar starts before the service that it belongs to, and stops after that
- * service.
+ * hook. An early sidecar starts before the service that it belongs to, and stops after that service. In the functions below, @host is the spec of the service that a sidecar belongs to.
  */
 #ifndef WHERRY_STORE_SPEC_LIFECYCLE_H
 #define WHERRY_STORE_SPEC_LIFECYCLE_H
@@ -35,7 +34,7 @@ struct spec lifecycle_adopt(const struct spec *old, const struct spec *new);
 /* Return true if @spec is a deploy hook. */
 bool spec_is_hook(const struct spec *spec);
 
-/* Return true if hooks with this @turn run after the other services. */
+/* Return true if hooks in the deploy phase @turn run after the other services. */
 bool hook_turn_is_post(enum hook_turn turn);
 
 /* Return how many dependencies @spec has: its depends_on, and the hooks that it awaits. */

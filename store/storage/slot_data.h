@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * slot_data - record which node holds the "slot volumes" of each replica: its anonymous volumes and
- * the VOLUMEs of its image.
+ * slot_data - record which node holds the "slot volumes" of each replica: its anonymous volumes, the VOLUMEs of its image, and its per-replica volumes (per_replica.h).
  *
- * A slot is one replica's position in a service; it stays when its task is replaced. A generation
- * is one set of the slot's volumes. A task claims the row when its node reports which generation it
+ * A slot is one replica's position in a service; it stays when its task is replaced. Each slot with such volumes has one row, a struct slot_data. A generation is one set of the slot's volumes, and struct slot_copy describes it. A task claims the row when its node reports which generation it
  * uses (struct change_slot_claim).
  *
  * Only a node knows an image's VOLUMEs, so the row is written when a task claims it
@@ -36,7 +34,7 @@ struct slot_copy {
     /* When the node joined, which tells it from a later machine of the same name. */
     int64_t node_joined_ms;
     int64_t generation; /* 0, or the ID of the task that created this generation */
-    char **targets;     /* the container paths at which the volumes are mounted */
+    char **targets;     /* each volume's path in the container, or its per-replica name */
     size_t targets_n;
 } RECORD(slot_copy);
 

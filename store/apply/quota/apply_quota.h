@@ -4,7 +4,7 @@
  *
  * quota_gate_open() measures a stack's demand before the handler of every change, and
  * quota_gate_close() checks the demand again afterwards, so no handler can forget the check, and
- * two changes cannot both take the last of a quota.
+ * two changes cannot both take the last of a quota. The "demand" is how much of a quota the specs of the services claim (store/quota/quota_demand.h).
  */
 #ifndef WHERRY_STORE_APPLY_QUOTA_APPLY_QUOTA_H
 #define WHERRY_STORE_APPLY_QUOTA_APPLY_QUOTA_H
@@ -12,6 +12,7 @@
 #include "store/apply/apply.h"
 #include "store/quota/quota_scope.h"
 
+/* What quota_gate_open() records for quota_gate_close(). */
 struct quota_gate {
     const char *stack;
     /* The quotas that cover the stack. The last quota has no ID if it stands for the default limits

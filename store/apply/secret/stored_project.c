@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The encrypted project of a stack. A deploy can replace it, so losing it refuses no change. */
+/* Stores an encrypted copy of the project files that a stack was last deployed from. A deploy can replace the copy, so no change is refused if it is lost. */
 #include "store/apply/apply.h"
 
 #include "base/base.h"
@@ -13,7 +13,7 @@ int stored_project_set(struct stack *stack, const struct sealed_project *given, 
 {
     if (given->data.data.len > STORED_PROJECT_MAX + SEAL_OVERHEAD_MAX ||
         given->key.data.len > SEALED_KEY_MAX)
-        return err_set(err, ERR_TOOBIG, "the stack's stored files are too large (limit %d KiB)",
+        return err_set(err, ERR_TOOBIG, "the stack's project files are too large to store in the cluster (limit %d KiB)",
                        STORED_PROJECT_MAX >> 10);
     record_release(&sealed_project_type, &stack->stored);
     record_copy(&sealed_project_type, given, &stack->stored);

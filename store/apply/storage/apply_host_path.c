@@ -432,8 +432,7 @@ static int forget_file(struct apply *apply, const struct change_path_home *chang
                        "no such project file: %.150s (see 'wherry volume path ls')", row.path);
     if (*str_or_empty(change->node))
         return err_set(err, ERR_INVALID,
-                       "the changes to %.100s cannot be moved; copy them into the project with "
-                       "'wherry container cp', and deploy it again",
+                       "project file %.100s was changed by a container and cannot be moved to another node: copy it into the project with 'wherry container cp', and deploy again",
                        row.path);
     remove_homes(&row);
     save(apply, &row);

@@ -5,8 +5,7 @@
  *
  * Inside store/ only.
  *
- * A home of a path is a node on which a service may have written to it. The service is then tied to
- * that node.
+ * A home of a path is a node on which a service may have written to it. The service is then tied to that node. A project file is a file of a Compose project that a container has changed; it has homes too (store/storage/changed_project_file.h).
  */
 #ifndef WHERRY_STORE_APPLY_STORAGE_APPLY_HOST_PATH_H
 #define WHERRY_STORE_APPLY_STORAGE_APPLY_HOST_PATH_H
@@ -18,8 +17,7 @@
 void host_paths_on_placed(struct apply *apply, const struct service *service,
                           const struct node *node);
 
-/* Confirm @node as the home of the paths, files and volumes of @task. Until now, @node may only
- * have had the same name as their old home. Call this when @task has started on @node, which has
+/* Confirm @node as the home of the paths, files and volumes of @task. This matters if their home was an earlier machine with the same name, as after a restore of the cluster. Call this when @task has started on @node, which has
  * then checked that the task's data is there or was given up. */
 void homes_on_task_started(struct apply *apply, const struct task *task, const struct node *node);
 

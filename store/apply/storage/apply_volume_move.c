@@ -61,9 +61,7 @@ static int get_movable(struct apply *apply, const char *name, struct volume *ret
                        name);
     if (volume_is_replicated(ret))
         return err_set(err, ERR_UNSUPPORTED,
-                       "volume %.100s has two copies, so it cannot move together with other "
-                       "volumes: if its services have "
-                       "volumes with one copy too, stop them first",
+                       "volume %.100s has two copies, so it cannot move together with other volumes: first stop the services that mount both it and a volume with one copy",
                        name);
     return check_no_container(apply, name, err);
 }
