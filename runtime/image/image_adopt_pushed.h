@@ -15,6 +15,7 @@
 #include "base/err.h"
 #include "runtime/image/image_store.h"
 
+/* The result of image_adopt(), which "adopts" a pushed image by storing it as described above. */
 struct image_adopted {
     int64_t size_bytes;
     char architectures[IMAGE_ARCHITECTURES_SIZE];

@@ -135,7 +135,7 @@ static int explain(const struct request *r, CURLcode code, long status, struct e
 {
     long sent = 0;
     if (code == CURLE_WRITE_ERROR)
-        return err_set(err, ERR_TOOBIG, "the response is too large");
+        return err_set(err, ERR_TOOBIG, "the server's response is too large");
     curl_easy_getinfo(r->curl, CURLINFO_REQUEST_SIZE, &sent);
     bool perhaps = r->mail ? *r->unsent == '\0' && status < 400 : sent > 0;
     const char *why = *r->error ? r->error : curl_easy_strerror(code);

@@ -135,7 +135,7 @@ static int change_http(const struct restic *r, const struct offsite_url *url, co
         return status;
     return status / 100 == 2
                ? 0
-               : err_set(err, ERR_FAILED, "the server answered with status %d", status);
+               : err_set(err, ERR_FAILED, "the backup target answered with HTTP status %d", status);
 }
 
 static int change(const struct restic *r, const char *name, const struct buf *content,

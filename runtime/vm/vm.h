@@ -14,7 +14,7 @@
  * exec'd process. Each carries the guest process's standard streams, forwards signals to it, and
  * exits with its exit code. When the monitor exits, the kernel kills everything in the jail. The
  * "mux" (mux.h) carries all streams over one serial line. Only virtiofsd keeps capabilities, and
- * only those for file access. Every process has one thread.
+ * only those for file access. The "agent" is wherry-vm in the guest. Host and guest exchange messages called "frames", such as VM_RUN and VM_EXEC (runtime/common/vm_frame.h). Every process has one thread.
  */
 #ifndef WHERRY_RUNTIME_VM_VM_H
 #define WHERRY_RUNTIME_VM_VM_H
@@ -68,15 +68,17 @@ struct vm_link {
 
 /* The parsed command line of wherry-vm. Options that were not given are NULL or false. */
 struct vm_args {
+    /* --data is the daemon's data directory. The other options on this line are as in runc. */
     const char *data, *root, *log, *bundle, *pid_file, *console_socket, *process;
-    const char *kernel, *modules, *package;
+    const char *kernel, *modules, *package; /* where 'wherry-vm setup' gets the guest kernel */
     bool detach, force, emulate; /* --detach and --force as in runc; --emulate: KVM is optional */
-    const char *verb;
+    const char *verb; /* the command, such as "run" */
     char **words; /* the arguments after the options; NULL-terminated */
 };
 
 /* --- setup.c ---------------------------------------------------------------------------------- */
 
+/* The paths of the host's programs, and whether KVM is used. */
 struct vm_host {
     const char *crun, *qemu, *virtiofsd;
     bool kvm;
@@ -110,6 +112,7 @@ bool vm_mount_is_bind(json_t *mount);
  */
 json_t *vm_machine_config(json_t *config, const struct vm_host *host);
 
+/* What the jail is made of: its root directory, and what it sees at JAIL_STATE, JAIL_KERNEL and JAIL_PROGRAM. */
 struct vm_jail {
     const char *root, *state, *kernel, *program; /* paths on the host */
     bool kvm;
@@ -171,8 +174,8 @@ int vm_network_send(struct vm_network *net, int stream, struct err *err);
 /* --- relay.c ---------------------------------------------------------------------------------- */
 
 struct vm_relay {
-    int stream;
-    bool terminal;
+    int stream;    /* the connection to the guest, through the mux */
+    bool terminal; /* the process has a TTY */
     /* Only the monitor sets the fields below. In a relay, the pointer is NULL and the descriptors
      * are -1. */
     struct vm_network *network;

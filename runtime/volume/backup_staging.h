@@ -2,8 +2,8 @@
 /*
  * backup_staging - temporary copies of volumes, which an off-site backup then uploads.
  *
- * They are in DATA_DIR/volumes/.offsite, so that they can share blocks with the volumes, and no
- * command about volumes or snapshots sees them. The copies are not flushed to disk. Blocking; any
+ * To "capture" a volume is to make such a copy. The copies are in DATA_DIR/volumes/.offsite, so that they can share blocks with the volumes, and no
+ * command about volumes or snapshots sees them. They are not flushed to disk. Blocking; any
  * thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_BACKUP_STAGING_H
@@ -33,13 +33,15 @@ int64_t volume_capture_measure(const char *path);
  * already. */
 int64_t volume_capture_room(const char *dir, int64_t reserve_bytes);
 
+/* One volume to copy. */
 struct volume_capture {
     const char *volume;    /* the volume's name */
     const char *from;      /* the directory with its content */
     const char *to;        /* must not exist */
     int64_t reserve_bytes; /* as for volume_capture_room() */
     const atomic_bool *cancel;
-    struct file_stamps *ret_stamps; /* gets the stamps of the copied files; may be NULL */
+    /* Receives the inode numbers and change times of the original files. May be NULL. */
+    struct file_stamps *ret_stamps;
 };
 
 /* Fail if @capture is canceled, or if @writes is set and the disk has no more room for the copy. */

@@ -2,7 +2,7 @@
 /*
  * data_loss_record - what this node remembers about a volume or a host path (data_loss_guard.h).
  *
- * Each record is one file in DATA_DIR/storage. That is outside DATA_DIR/volumes, which may itself
+ * A record holds the "identity" of the directory or file, which tells it from another at the same path (directory_probe.h), and whether it has held data. Each record is one file in DATA_DIR/storage. That is outside DATA_DIR/volumes, which may itself
  * be the disk that is missing. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_DATA_LOSS_RECORD_H
@@ -16,7 +16,7 @@ struct identity_record {
     char *key; /* a volume's name, or an absolute path */
     bool held; /* the storage has held data */
     bool is_file;
-    struct directory_id id;
+    struct directory_id id; /* the identity */
     int64_t mount_depth; /* as in struct directory_probe */
     int64_t since_ms;    /* when @id was first seen at the path */
     char *boot_id;       /* if set, a reboot is expected to lose the data */

@@ -9,7 +9,7 @@
  *                                writable    some container may have written to it
  *                                written/SET a program was seen to change this version
  *
- * KEY stands for the stack and the path in its Compose file. Containers normally share one copy of
+ * A "file set" is one uploaded version of the files, named by a digest (base/fs/fileset.h). A "user" is a container that mounts a copy. KEY stands for the stack and the path in its Compose file. Containers normally share one copy of
  * a file set, and VERSION is the set's digest. A container whose files are updated while it runs
  * has a private copy, and VERSION is the container's id. A copy is deleted with its last user,
  * unless a program wrote to it: then the copy is kept for the next container that mounts that
@@ -23,7 +23,7 @@
 struct files_copy {
     const char *stack;
     const char *source; /* the path in the Compose file, such as "./html" */
-    const char *digest;
+    const char *digest; /* of the file set */
     const char *user; /* the container's id */
     bool own;         /* not shared with other containers */
     bool writable;
@@ -61,6 +61,7 @@ enum {
     FILES_COPY_WATCHES = 4,
 };
 
+/* The input and the results of files_copy_check(). */
 struct files_copy_check {
     int inotify_fd; /* in: gets a one-shot watch on each file, unless it is negative */
     bool exists;    /* this node has a copy */

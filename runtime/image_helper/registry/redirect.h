@@ -16,19 +16,19 @@ struct redirect;
 struct session;
 struct settings;
 
-/* A registry that was named by a redirect. Valid until redirect_free(). */
+/* How to contact a host that a redirect named. Valid until redirect_free(). */
 struct guided {
-    const struct endpoint *endpoint;
-    struct session *session;
+    const struct endpoint *endpoint; /* its URL, credentials and CA (settings.h) */
+    struct session *session;         /* our login there, such as the current token */
 };
 
 /* Return a new, empty table of redirect hosts, never NULL. @settings is borrowed. */
 struct redirect *redirect_new(const struct settings *settings);
 
-/* Free @guide, which may be NULL, and overwrite its secrets. */
+/* Free the table @guide, which may be NULL, and overwrite its secrets. */
 void redirect_free(struct redirect *guide);
 
-/* Find the endpoint and session for the host of @url. ERR_TOOBIG if there are too many hosts. */
+/* Find the endpoint and session for the host of @url in the table @guide, adding the host if it is new. ERR_TOOBIG if there are too many hosts. */
 int redirect_find(struct redirect *guide, const char *url, struct guided *ret, struct err *err);
 
 #endif

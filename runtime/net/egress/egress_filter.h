@@ -23,7 +23,7 @@ struct ruleset_memory;
 
 /* Packets to one destination that a rule has refused within the last hour. */
 struct egress_block {
-    enum egress_layer layer;
+    enum egress_layer layer; /* whose rule it was: the administrator's or the service's own */
     int64_t service_id;
     struct in6_addr address;
     char name[EGRESS_NAME_SIZE]; /* the DNS name that resolved to the address, or "" */
@@ -41,7 +41,7 @@ struct egress_filter *egress_filter_new(struct ruleset_memory *main);
 /* Free @filter, which must not be NULL. Its rules stay in the kernel. */
 void egress_filter_free(struct egress_filter *filter);
 
-/* Enforce the egress rules in @plan. @addresses are this node's own addresses. On failure, the
+/* Enforce the egress rules in @plan, the desired network configuration of this node. @addresses are this node's own addresses. On failure, the
  * containers that have an egress rule are removed from @plan, so that they are disconnected. */
 int egress_filter_sync(struct egress_filter *filter, struct netplan *plan,
                        const struct netaddresses *addresses, struct err *err);

@@ -3,7 +3,7 @@
  * apply_offsite - helpers for applying changes to off-site backups and restores
  * (store/offsite/offsite.h), and the calls by which other changes update those rows.
  *
- * A target is a repository that backups are sent to. The move of a volume to another node is stored
+ * @apply is the change to the cluster's state that is being applied, and a @row is the stored record of one restore. A target is a repository that backups are sent to. The move of a volume to another node is stored
  * as a restore too. Volumes that move together form a group.
  */
 #ifndef WHERRY_STORE_APPLY_OFFSITE_APPLY_OFFSITE_H
