@@ -30,7 +30,7 @@ struct secret_mask;
 struct spec;
 
 enum {
-    SECRET_LINE_MAX = 4096,
+    SECRET_LINE_MAX = 4096, /* the most bytes that struct secret_line keeps of a line */
 };
 
 /* Create the mask for a container of @spec. If @spec is NULL, or one of its secrets cannot be
@@ -71,8 +71,8 @@ int secret_mask_processes(const struct secret_mask *mask, struct runtime *rt, co
 struct secret_line {
     char text[SECRET_LINE_MAX + 1]; /* not masked: code may test it, but must never show it */
     size_t len;
-    bool is_cut;
-    bool is_complete;
+    bool is_cut; /* the line is longer than SECRET_LINE_MAX, and the rest was dropped */
+    bool is_complete; /* the end of the line has arrived */
 };
 
 /* Consume the *@len bytes at *@piece up to the end of a line that is not blank. Returns true if

@@ -269,7 +269,7 @@ static int put_copy(struct script *s, struct copy *c, struct buf *out, struct er
     if (c->mode && !*c->mode)
         free(steal(&c->mode));
     if (c->mode && !dockerfile_chmod(c->mode, &(mode_t){0}))
-        return err_set(err, ERR_INVALID, "invalid mode '%.40s'", c->mode);
+        return err_set(err, ERR_INVALID, "invalid --chmod value '%.40s'", c->mode);
     c->sources_n = c->arguments.words_n - 1;
     if (c->step->heredocs_n > 0)
         return put_heredocs(s, c, out, err);

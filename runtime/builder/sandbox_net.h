@@ -27,8 +27,7 @@ struct build_sandbox;
 /* The address that slirp4netns gives the router. The name server (sandbox_dns.h) is there too. */
 #define SANDBOX_RESOLVER "169.254.77.100"
 
-/* Which addresses a build may reach. @joined is always allowed. All other addresses are allowed
- * too, except @closed, this machine's addresses and link-local addresses. */
+/* Which addresses a build may reach. It may reach all addresses except the ranges in @closed, this machine's addresses and link-local addresses. As an exception to that, it may always reach @joined, the subnet of a network that it has joined. */
 struct sandbox_filter {
     const struct network_prefix *closed;
     size_t closed_n;

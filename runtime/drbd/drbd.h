@@ -8,6 +8,8 @@
  * while the device has a "permit" to write alone (drbd_grant()). Never disconnect cleanly, because
  * the primary would then continue without running the helper.
  *
+ * A "device" is the block device /dev/drbdN through which a copy is used, and @minor is that N. The "peer" is the node with the other copy.
+ *
  * What a restarted daemon must know of a device is in RUN_DIR/drbd. Functions that change a device
  * block, and run one at a time, even if a killed daemon has left one of these tools running. Any
  * thread.
@@ -19,8 +21,9 @@
 
 #include <netinet/in.h>
 
+/* How to connect to the peer. */
 struct drbd_peer {
-    struct in_addr local, remote;
+    struct in_addr local, remote; /* the addresses of this node and of the peer */
     int port;
     char secret[64]; /* the shared secret with which the two nodes authenticate */
     bool can_verify; /* Enables drbd_verify(). DRBD refuses a peer on which this setting differs. */

@@ -2,6 +2,8 @@
 /*
  * quota_cgroup_limits - one pass over this node's quotas: measure their tasks, and set the kernel's limits.
  *
+ * A quota limits what a stack, or all stacks of an API token together, may use in the cluster. One pass is called a "round":
+ *
  *     quota_round_read (loop) → quota_round_run (worker), any number of times → quota_round_free
  *
  *     quota.token-ci/quota.stack-shop/t7     the cgroup of a task under two quotas
@@ -32,17 +34,17 @@ struct pool_history {
     /* The memory that the kernel allows the cgroup and the strays together. */
     int64_t allowed_bytes;
     struct group_limits written; /* the limits that were last written to the cgroup */
-    bool is_written;
+    bool is_written; /* that write succeeded, so the cgroup has these limits */
     int failures;              /* the number of consecutive rounds that failed */
     int64_t sampled_ms;        /* boot time at which CPU throttling was last sampled */
     int64_t throttled_periods; /* the kernel's count of throttled periods at @sampled_ms */
-    bool throttled;
+    bool throttled; /* the CPU limit held the pool back for much of the last sample */
     bool forks_refused; /* the pool is at or near its process limit */
 };
 
 /* A quota that has tasks on this node. */
 struct quota_pool {
-    struct stack_quota row;
+    struct stack_quota row; /* the quota as the cluster's state stores it */
     const struct quota_grant *grant; /* points into @row; NULL if this node has no grant yet */
     struct quota_node_part part;     /* the part of the quota that this node is due */
     char *group;                     /* the path of the pool's cgroup */
@@ -77,7 +79,7 @@ struct quota_round {
     size_t tasks_n;
     int64_t *unused; /* the IDs of quotas for which this node has a grant but no task */
     size_t unused_n;
-    bool has_run;
+    bool has_run; /* quota_round_run() has filled in the results */
 };
 
 /* Create a round with the quotas and tasks of the node @node_id. The pools inherit their history

@@ -16,23 +16,25 @@ struct daemon;
 struct task;
 
 enum {
-    SLEEP_WAKE_LEVEL = 11, /* a node below this feature level cannot be asked to wake a task */
+    /* A node below this feature level, which means an older release, cannot be asked to wake a task. */
+    SLEEP_WAKE_LEVEL = 11,
 };
 
+/* The sleep state of a task, as it is shown to users and to other nodes. */
 enum sleep_shown {
     SHOWN_AWAKE,
     SHOWN_FROZEN,
     SHOWN_SWAPPED, /* frozen and swapped out */
     SHOWN_STOPPED,
     SHOWN_QUEUED, /* a request has come, but memory is short */
-    SHOWN_STARTING,
+    SHOWN_STARTING, /* it was stopped, and is starting again */
 } WORDS(sleep_shown);
 
 struct sleep_entry {
     int64_t task_id;
     enum sleep_shown state;
     enum awake_cause cause; /* for SHOWN_AWAKE: why the task is awake */
-    int64_t since_ms;
+    int64_t since_ms; /* the wall-clock time at which it entered this state */
 } RECORD(sleep_entry);
 
 /* The tasks of one node, except those that are awake because they have traffic. */

@@ -5,11 +5,11 @@
  *
  * The watcher has a set of items. Each item has a kind, which says what to check and report:
  *
- *     watch_host_paths.h     what is at the host paths that services mount
- *     watch_project_files.h     whether a program has changed a project file
+ *     watch_host_paths.h        what is at the host paths that services mount
+ *     watch_project_files.h     whether a program has changed a file from beside the Compose file
  *     watch_storage_records.h   which volumes and paths have held data
- *     watch_mounts.h    whether storage was replaced under a running task
- *     watch_file_servers.h   whether the file servers below containers respond
+ *     watch_mounts.h            whether storage was replaced under a running task
+ *     watch_file_servers.h      whether the file servers below containers respond
  *
  * The watcher decides when an item is checked: after a change of the cluster's state, after an
  * inotify event, or periodically. To "touch" an item is to make it due soon, with a rate limit.
@@ -31,17 +31,17 @@ struct daemon;
  * otherwise. */
 struct watched {
     struct daemon *daemon;
-    char *key;
+    char *key; /* the item's name, which is unique among all kinds */
     void *data;       /* data_bytes of memory that the kind may write; zeroed at first */
     int inotify_fd;   /* for work(); -1 if there is none */
     uint64_t changed; /* the tables that have changed since the last prepare() */
     bool has_event;   /* inotify has reported an event since the last prepare() */
-    bool is_checking;
+    bool is_checking; /* a check of this item is under way */
     bool is_proposing; /* a change from watched_propose() awaits the cluster's answer */
     bool is_reported;  /* its last proposal was accepted; the kind may clear this */
 };
 
-/* All functions but prepare() are optional. */
+/* What to check for the items of one kind, and when. All functions but prepare() are optional. */
 struct watch_kind {
     size_t data_bytes;  /* the size of each item's data */
     uint64_t tables;    /* a change of one of these tables of the state touches the items */
@@ -86,7 +86,7 @@ void watched_check_now(struct watched *item);
 /* Make @item due as soon as the gap_ms of its kind allows. */
 void watched_touch(struct watched *item);
 
-/* Make @item due at the next multiple of @period_ms, as controller_tick() does. */
+/* Make @item due at the next multiple of @period_ms, as controller_tick() does, so that all periodic work wakes an idle daemon only once. */
 void watched_tick(struct watched *item, int64_t period_ms);
 
 /* Return true if a check of @item has been asked for. */

@@ -18,15 +18,17 @@
 
 struct daemon;
 
+/* A volume or host path that the task mounts. */
 struct stored_mount {
-    struct storage_use use;
-    char *subpath;
+    struct storage_use use; /* which volume or host path it is, and how to check it */
+    char *subpath; /* the directory in it that is mounted; "" for all of it */
     char *target; /* the path in the container; "" if only an init container mounts it */
     /* Set for a host path of a container that is removed when it exits. Such a path is often a
      * build's output, which users delete between runs, so it is checked but gets no record. */
     bool check_only;
 };
 
+/* The mounts of one task that are checked. */
 struct task_storage {
     struct stored_mount *mounts;
     size_t mounts_n;

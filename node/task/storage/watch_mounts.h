@@ -13,7 +13,7 @@
 struct daemon;
 
 enum {
-    STORAGE_REFRESH_MS = 1000,
+    STORAGE_REFRESH_MS = 1000, /* the longest that watch_mounts_refresh() waits for a result */
 };
 
 /* Start these checks, as an item of the node's storage watcher (data_watch.h). @d must have a copy

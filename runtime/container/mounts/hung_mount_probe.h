@@ -24,7 +24,7 @@
 struct err;
 
 enum {
-    MOUNT_PROBE_MS = 2000,
+    MOUNT_PROBE_MS = 2000, /* a file system that takes longer to answer counts as hung */
 };
 
 /* Enable probing. Probes run the wherry-shim binary in @program_dir. Before this call,

@@ -2,7 +2,9 @@
 /*
  * cni - attach a pod to a network and detach it, by running CNI plugins (SPEC.md 1.1, section 3).
  *
- * An attachment is a JSON object with all that DEL needs. The caller stores it durably before ADD,
+ * CNI is the Container Network Interface. Its plugins are programs that connect a pod when they are run with the command ADD, and disconnect it with DEL.
+ *
+ * An "attachment" describes the connection of one pod. It is a JSON object with all that DEL needs. The caller stores it durably before ADD,
  * and again with the result:
  *
  *     "config"        the network configuration list (cni_config.h)
@@ -23,6 +25,7 @@ enum {
     CNI_TIMEOUT_MS = 60000, /* for each plugin */
 };
 
+/* The pod to connect or disconnect, and where the plugins are. */
 struct cni_target {
     char *const *bin_dirs; /* the directories that hold the plugins; NULL-terminated */
     const char *id;        /* CNI_CONTAINERID */

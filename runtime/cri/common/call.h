@@ -5,6 +5,8 @@
  *     int cri_stop_container(struct cri_call *call, const CRI(StopContainerRequest) *request,
  *                            CRI(StopContainerResponse) *response, struct err *err);
  *
+ * CRI(Name) is the C type of the protobuf message Name of Kubernetes' Container Runtime Interface.
+ *
  * A handler is listed in methods.c. It runs on a worker thread, concurrently with other handlers,
  * and may block. It returns 0 with @response filled in, or an error code (grpc/status.h maps it to
  * a gRPC status).

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The CRI calls CreateContainer and StartContainer (lifecycle.h). */
 #include "base/base.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"

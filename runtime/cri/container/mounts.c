@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Translate the mounts and devices of a CRI container, and its image's VOLUMEs (config.h). */
 #include "base/base.h"
 #include "base/container/device_request.h"
 #include "base/fs/file.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Translate the resource limits of a CRI container, and merge updates into them (config.h). */
 #include "base/base.h"
 #include "runtime/container/lifecycle/update.h"
 #include "runtime/cri/container/config.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Translate the user, capabilities and security profiles of a CRI container (config.h). */
 #include "base/base.h"
 #include "base/container/option_syntax.h"
 #include "base/fs/file.h"

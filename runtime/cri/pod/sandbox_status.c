@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The CRI calls PodSandboxStatus and ListPodSandbox (sandbox.h). */
 #include "base/base.h"
 #include "runtime/cri/pod/sandbox.h"
 #include "runtime/cri/pod/sandbox_config.h"

@@ -221,7 +221,7 @@ static int relay(struct session *s, struct err *err)
     if (s->command.state != COMMAND_LOST)
         return 0;
     if (s->ticket->kind == TICKET_ATTACH && !s->command.welcome)
-        return err_set(err, ERR_BUSY, "too many clients are attached, or the container has exited");
+        return err_set(err, ERR_BUSY, "cannot attach: too many clients are attached, or the container has exited");
     return err_set(err, ERR_FAILED,
                    "lost the connection to the process's shim (its supervisor), so its exit status "
                    "is unknown");

@@ -28,10 +28,11 @@ enum command_state {
     COMMAND_LOST,   /* the shim is gone, or has refused us */
 };
 
+/* The connection, and the process at its other end: a new command, or the container's first process. */
 struct command {
     enum command_state state;
     int exit_code;
-    bool welcome;   /* the shim has answered */
+    bool welcome;   /* the shim has accepted this connection */
     bool has_input; /* the shim reported that the process's stdin is open */
 
     /* The caller sets the fields from @input to @columns, and may do so before the start.

@@ -169,7 +169,7 @@ int cri_port_forward(struct cri_call *call, const CRI(PortForwardRequest) *reque
     cleanup_sandbox struct cri_sandbox *sandbox = NULL;
     struct ticket draft = {.kind = TICKET_PORT_FORWARD, .ports_n = request->n_port};
     if (request->n_port > TICKET_PORTS_MAX)
-        return err_set(err, ERR_INVALID, "too many ports (limit %d)", TICKET_PORTS_MAX);
+        return err_set(err, ERR_INVALID, "too many ports to forward (limit %d)", TICKET_PORTS_MAX);
     for (size_t i = 0; i < request->n_port; i++) {
         if (request->port[i] < 1 || request->port[i] > UINT16_MAX)
             return err_set(err, ERR_INVALID, "invalid port %" PRId32, request->port[i]);

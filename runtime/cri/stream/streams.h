@@ -6,7 +6,7 @@
  * a URL of the streaming server (stream_server.h), to which the kubelet then connects its client:
  *
  *     http_upgrade.h -> client.h, mux.h -+- remote_command.h -> shim_connection.h -> the shim
- *                                   +- port_forward.h   -> a socket in the pod
+ *                                        +- port_forward.h   -> a socket in the pod
  *
  * When wherry-cri exits, all sessions end, and so do the commands that they started.
  */
