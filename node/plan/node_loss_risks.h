@@ -25,7 +25,7 @@ struct risks {
 void survival_risks_find(struct store *store, const struct lookup *lookup, const char *stack,
                          const struct plan_facts *facts, struct risks *risks);
 
-/* Return true if @task is running or is about to run. */
+/* Return true if @task counts when the loss of a node is judged: it is running or about to run. */
 bool survival_task_counts(const struct task *task);
 
 /* Free what @risks holds. */

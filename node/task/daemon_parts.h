@@ -21,13 +21,13 @@ struct task_parts {
     drain_ingress_cb ask_ingress; /* counts the requests that HAProxy has open with a task */
     bool has_ingress;             /* node/network/ingress sets it while HAProxy runs */
     struct report *report;        /* sends the status of this node's tasks to the cluster */
-    struct task_history *history;
+    struct task_history *history; /* the tasks that have ended here, with their logs */
     struct standalone *standalone; /* standalone containers */
     struct data_watch *data_watch; /* watches volumes and host paths */
-    struct device_watch *devices;  /* owned by reconcile */
-    struct quota_keeper *quotas;   /* owned by reconcile */
+    struct device_watch *devices;  /* lists this node's devices; owned by reconcile */
+    struct quota_keeper *quotas;   /* keeps tasks within their quotas; owned by reconcile */
     struct sleepers *sleepers; /* the tasks that may sleep while idle; NULL until there is one */
-    struct heard_sleep *heard_sleep; /* which tasks sleep on each node (sleep_status.h) */
+    struct heard_sleep *heard_sleep; /* which tasks other nodes report as asleep (sleep_status.h) */
     /* This node's copies of replicated volumes. node/storage/copies sets both, for volume_gate.h.
      */
     struct copies *copies;

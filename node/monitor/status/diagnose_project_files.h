@@ -12,7 +12,7 @@
 
 #include "node/monitor/status/diagnose.h"
 
-/* Add at most one finding about @service to @to. The finding appears until the task has returned to
+/* Add at most one finding about @service to @to. @view is a snapshot of the cluster's state, and @index looks up its storage records. The finding appears until the task has returned to
  * the file's home, or the user gives up the changes with `wherry volume abandon`. */
 void diagnose_files(const struct view *view, const struct data_index *index,
                     const struct service *service, struct health_reply *to);

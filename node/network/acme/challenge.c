@@ -104,7 +104,7 @@ static int check_addresses(struct order *o, const struct lookup *addresses, stru
     if (!has_public(addresses) && !o->keys.issuer.acme.url)
         return err_set(
             err, ERR_UNAVAILABLE,
-            "the name resolves to private address %s, which the CA cannot reach: use 'certificate: "
+            "the host name resolves to private address %s, which the CA cannot reach: use 'certificate: "
             "cluster', or 'wherry ingress set' with --dns-provider or --dns-resolver",
             addresses->values[0]);
     for (size_t i = 0; i < addresses->n; i++) {
@@ -112,7 +112,7 @@ static int check_addresses(struct order *o, const struct lookup *addresses, stru
         enum sight sight = look_http(o, address, "wherry", o->cluster);
         if (sight == SIGHT_WRONG)
             return err_set(err, ERR_UNAVAILABLE,
-                           "the name resolves to %s, where another server answers on port 80: "
+                           "the host name resolves to %s, where another server answers on port 80: "
                            "change that %s record",
                            address, strchr(address, ':') ? "AAAA" : "A");
         reached |= sight == SIGHT_RIGHT;
@@ -123,15 +123,14 @@ static int check_addresses(struct order *o, const struct lookup *addresses, stru
     if (dns_lookup_has(&o->members, silent))
         return err_set(
             err, ERR_UNAVAILABLE,
-            "the name resolves to %s, where port 80 is not responding: open the port; if it is "
+            "the host name resolves to %s, where port 80 is not responding: open the port; if it is "
             "only reachable from outside, run 'wherry ingress set --dns-check off'",
             silent);
     /* It may be a router in front, whose node had no route yet at the first try. */
     o->dns_is_wrong = o->misses > 0;
     return err_set(err, ERR_UNAVAILABLE,
-                   "the name resolves to %s, which is not the address of a running node and does "
-                   "not respond on port 80: change that record; if it is your router, forward the "
-                   "port or run 'wherry ingress set --dns-check off'",
+                   "the host name resolves to %s, which is not the address of a running node and does "
+                   "not respond on port 80: change that record; for a router, forward the port or run 'wherry ingress set --dns-check off'",
                    silent);
 }
 

@@ -3,10 +3,11 @@
  * challenge - proves to a CA that we control a name. The CA is asked to validate only once the
  * proof is visible.
  *
- *     DNS-01 by our zone   when _acme-challenge.NAME is a CNAME into that zone
- * (challenge_dns_server.h) DNS-01 by the hook   for wildcards, and for names without a public
- * address or the provider    (dns_provider.h) HTTP-01              otherwise: HAProxy answers on
- * every node
+ *     DNS-01 by our zone   when _acme-challenge.NAME is a CNAME into the zone that the nodes
+ *                          serve (challenge_dns_server.h)
+ *     DNS-01 by the hook   for wildcards, and for names without a public address
+ *       or the provider    (dns_provider.h)
+ *     HTTP-01              otherwise: HAProxy answers on every node
  *
  * The functions block, so call them in a background job.
  *
@@ -18,7 +19,7 @@
 
 #include "node/network/acme/order.h"
 
-/* Choose a kind of challenge that can succeed, and record it in order->row. If no kind can succeed,
+/* Choose a kind of challenge that can succeed, and record it in order->row, the certificate's record in the cluster's state. If no kind can succeed,
  * return an error that says what is missing. */
 int challenge_choose(struct order *order, struct err *err);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Dynamic updates (RFC 2136), signed with TSIG (RFC 8945). Queries are signed too, because a server
+/* The DNS provider "rfc2136": sets ACME's TXT records with dynamic updates (RFC 2136), signed with TSIG (RFC 8945). Queries are signed too, because a server
  * with several views chooses among them by the key. */
 #include "node/network/acme/dns_provider.h"
 
@@ -51,7 +51,7 @@ static int check_credentials(const struct site_secrets *secrets, struct err *err
     const char *secret = setting(secrets, "TSIG_SECRET");
     if (!address || !name || !secret)
         return err_set(err, ERR_INVALID,
-                       "this provider requires --dns-credentials with RFC2136_NAMESERVER, "
+                       "the DNS provider rfc2136 requires --dns-credentials with RFC2136_NAMESERVER, "
                        "RFC2136_TSIG_KEY and "
                        "RFC2136_TSIG_SECRET");
     if (hostport_port(address) < 0 || strpbrk(address, " /"))

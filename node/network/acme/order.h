@@ -28,8 +28,8 @@ struct runtime;
 
 struct order {
     const struct runtime *runtime;
-    struct site_keys keys;
-    struct certificate row;
+    struct site_keys keys;  /* the ACME settings, with the decrypted keys and credentials */
+    struct certificate row; /* a copy of the certificate's record in the cluster's state */
     char cluster[17]; /* The start of the cluster's id, which nodes serve at /.well-known/wherry. */
     /* This attempt failed because the host's DNS records are wrong, so a retry will not help. */
     bool dns_is_wrong;
@@ -48,8 +48,7 @@ int order_step(struct order *order, struct err *err);
  * suggests a time. */
 int order_ask_renewal(struct order *order, struct err *err);
 
-/* Put @cert into order->row as the certificate to serve, and clear the row's pending order and
- * recorded problem. */
+/* Put @cert into order->row as the certificate to serve, and clear the row's pending order and recorded problem. @source says which CA or which version of a secret it came from. */
 void order_install(struct order *order, const struct site_cert *cert,
                    enum certificate_origin origin, const char *source);
 

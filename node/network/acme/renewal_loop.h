@@ -2,7 +2,7 @@
 /*
  * renewal_loop - the leader's loop that keeps a valid certificate in the state for every https host.
  *
- * It compares the routes with the stored certificates (wanted_certs.h), takes the next action for
+ * The code calls this loop "issuing". It compares the routes (the web addresses of services) with the stored certificates (wanted_certs.h), takes the next action for
  * each host, such as signing or ordering one, stores the result and looks again. A failure is only
  * recorded, and the old certificate is still served. The loop uses background threads only while it
  * talks to a CA, and sets no timer if there are no https hosts. Loop thread.

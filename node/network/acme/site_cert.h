@@ -18,7 +18,7 @@ struct err;
 struct site_cert {
     char *chain; /* the site's certificate first, each certificate followed by its issuer's */
     char *key;
-    int64_t from_ms;
+    int64_t from_ms; /* the start and the end of its validity */
     int64_t until_ms;
 };
 

@@ -3,7 +3,7 @@
  * wanted_certs - lists the certificates that the routes need, and decides the next action ("chore")
  * for each.
  *
- * The "site CA" is the cluster's own CA for web sites. A "shared wildcard" is a wildcard
+ * A "route" is a web address of a service. The "site CA" is the cluster's own CA for web sites. A "shared wildcard" is a wildcard
  * certificate that an admin has set up for all hosts below it. Reads the store and nothing else.
  */
 #ifndef WHERRY_NODE_NETWORK_ACME_WANTED_CERTS_H
@@ -16,7 +16,7 @@ struct want {
     char *host;
     char *stack;
     enum certificate_origin origin;
-    char *source;      /* the value that the stored certificate's source field should have */
+    char *source;      /* which CA, or which version of a secret, it should come from */
     int64_t secret_id; /* with ORIGIN_SECRET, the id of the secret that holds the certificate */
 } RECORD(want);
 

@@ -13,12 +13,12 @@
 #include "node/network/dns/dns_internal.h"
 
 /* Return true if @query may be forwarded to other servers. Otherwise answer it with NXDOMAIN and
- * return false. Sets the egress fields of @asker. A query that is tried with the search domains is
+ * return false. Sets the egress fields of @asker. @aliases are the CNAMEs that the cluster's own records give for the query; if there are any, the rules judge the target of the last one. A query that is tried with the search domains is
  * always admitted, because dns_egress_admit_searched() checks each resulting name. */
 bool dns_egress_admit(struct dns_asker *asker, const ldns_pkt *query, const ldns_rr_list *aliases);
 
 /* Return true if @asker may look up @name, which was formed with a search domain from a query that
- * dns_egress_admit() has admitted. Sets asker->is_listed. */
+ * dns_egress_admit() has admitted. Sets asker->is_listed to whether a rule lists the name. */
 bool dns_egress_admit_searched(struct dns_asker *asker, const ldns_rdf *name);
 
 /* Send to @asker the @answer that other servers gave to its admitted query for @name. @answer is

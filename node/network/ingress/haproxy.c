@@ -71,7 +71,7 @@ int haproxy_ask(const struct runtime *rt, const char *command, struct buf *out, 
     cleanup_free char *path = haproxy_path(rt, "control");
     cleanup_close int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (!str_fill(there.sun_path, sizeof(there.sun_path), path))
-        return err_set(err, ERR_INVALID, "socket path %.150s is too long", path);
+        return err_set(err, ERR_INVALID, "HAProxy's socket path %.150s is too long", path);
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) < 0 ||
         setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) < 0 ||
         connect(fd, (const struct sockaddr *)&there, sizeof(there)) < 0)

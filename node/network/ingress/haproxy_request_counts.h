@@ -3,7 +3,7 @@
  * haproxy_request_counts - counts the requests that the running HAProxy has sent to tasks, and the requests
  * still open with tasks that get no new requests.
  *
- * Old HAProxy processes that remain after a reload cannot be asked, so their requests are not
+ * "Usage" in the names below means these counts. Old HAProxy processes that remain after a reload cannot be asked, so their requests are not
  * counted. Blocks; any thread.
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_HAPROXY_REQUEST_COUNTS_H

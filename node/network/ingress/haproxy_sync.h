@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * haproxy_sync - make the running HAProxy serve the routes.
+ * haproxy_sync - make the running HAProxy serve the routes (the web addresses of services).
  *
  * A reload cuts no connection, but leaves the old process behind until its last websocket closes.
- * So most changes go through the socket instead: tasks, weights, certificates, challenges, pauses,
- * redirects, removed routes, and new routes without rules, which take one of the spare backends
+ * So most changes go through the socket instead: tasks, weights, certificates, ACME challenges, maintenance mode, redirects, removed routes, and new routes without rules, which take one of the spare backends
  * that each process starts with. Only new rules or settings, or running out of spares, start a new
  * process.
  *
@@ -20,13 +19,13 @@
 enum haproxy_map {
     /* Maps are updated in this order. The first two must know a new route before the other maps
      * send requests to it. */
-    HAPROXY_ADDRESSES,
-    HAPROXY_TURNS,
-    HAPROXY_ROUTES,
-    HAPROXY_HOSTS,
-    HAPROXY_ACME,
-    HAPROXY_HTTP,
-    HAPROXY_HTTPS,
+    HAPROXY_ADDRESSES, /* relay.map: a route's backend, for the relay (haproxy_retry_relay.h) */
+    HAPROXY_TURNS,     /* turns.map: the order in which a backend's tasks get requests */
+    HAPROXY_ROUTES,    /* routes.map: the backend for a host and path (haproxy_config.h) */
+    HAPROXY_HOSTS,     /* hosts.map: the declared host for a Host header */
+    HAPROXY_ACME,      /* the answers to ACME HTTP-01 challenges */
+    HAPROXY_HTTP,      /* http.map: the backend of a host that has only one route */
+    HAPROXY_HTTPS,     /* https.map: the same for HTTPS */
     HAPROXY_MAPS
 };
 

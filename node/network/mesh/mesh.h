@@ -7,8 +7,7 @@
  *     handshakes ───┤                      ├─► netsync, which moves the VXLAN traffic
  *     peers' reports┘                      └─► reports to the peers
  *
- * nat_traversal.h decides how a peer is reached, and peer_encryption_state.h decides whether its
- * traffic is encrypted. Neither needs a leader or the cluster's state, because the bus may need the
+ * In the diagram, "routing" (nat_traversal.h) decides how a peer is reached, and "pair" (peer_encryption_state.h) decides whether its traffic is encrypted. "The setting" is the cluster's encryption setting, the "device" is the WireGuard interface, and "netsync" configures the container network. Neither decision needs a leader or the cluster's state, because the bus may need the
  * tunnels first. While no pair uses a tunnel, there is no WireGuard device and no timer.
  *
  * A "pair" is this node and one peer. The "bus" is the control connection between nodes, and the
@@ -77,7 +76,7 @@ void mesh_list_unable(const struct mesh *m, struct buf *names);
 void mesh_probe_all(struct mesh *m);
 
 /* Add the WireGuard status of this node to @reply, and the status of each tunnel to the peer's
- * entry in reply->ways. */
+ * entry in reply->ways, the list of this node's paths to the other nodes. */
 void mesh_describe(const struct mesh *m, struct network_status_reply *reply);
 
 #endif

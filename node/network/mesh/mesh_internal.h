@@ -6,7 +6,7 @@
  * connection through a tunnel, which proves that packets cross it both ways. A "pair" is this node
  * and one peer (peer_encryption_state.h). The "bus" is the control connection between nodes, and
  * the "book" is the list of their signed addresses. The "device" is the WireGuard interface, which
- * a background "job" configures and reads. The "file" is described in mesh_file.h. A "witness" is a
+ * a background "job" configures and reads. The "file" is described in mesh_file.h. A peer is "listed" if it should be configured on the device. A "step" is one round in which the mesh makes all its decisions again. A "witness" is a
  * node that only votes. Times are on the boot clock.
  */
 #ifndef WHERRY_NODE_NETWORK_MESH_MESH_INTERNAL_H
@@ -33,7 +33,7 @@ enum {
 /* How a peer is reached. Only nat_traversal.c writes this struct. */
 struct mesh_route {
     bool needed; /* the pair has no direct IPv4 path, so its containers' traffic needs the tunnel */
-    bool through_nat;
+    bool through_nat; /* NAT keeps at least one of the pair from being dialed */
     bool listed; /* keep a tunnel even if containers do not use it: for the bus, or for a relay */
     struct wireguard_endpoint endpoint; /* set on the device once, then cleared; port 0: none */
     uint16_t port;                      /* the port that the peer itself listens on */
@@ -76,7 +76,7 @@ struct mesh_peer {
 struct mesh {
     struct daemon *daemon;
     void (*on_change)(struct daemon *d);
-    struct routing *routing;
+    struct routing *routing; /* the state of NAT traversal (nat_traversal.h) */
     struct mesh_peer *peers; /* sorted by ID; pointers are valid until the mesh's next step */
     size_t peers_n;
     enum tunnel_support support; /* which WireGuard implementation this machine has */
@@ -93,8 +93,8 @@ struct mesh {
     struct buf applied;     /* a fingerprint of the last job's configuration */
     int64_t key_generation; /* the generation of the cluster key */
     struct controller *controller;
-    int64_t started_ms,
-        changed_ms;     /* the last change of a peer's key, or of which peers are listed */
+    /* When the mesh started, and when a peer's key or the set of listed peers last changed. */
+    int64_t started_ms, changed_ms;
     int64_t poll_ms;    /* when the device is read again; 0 for never */
     int64_t publish_ms; /* a new key is not published before this time */
     /* The values of mesh_generation(): the current one, the last one that was announced through
@@ -135,6 +135,7 @@ void mesh_publish_card(struct mesh *m);
  * mesh_wake(). */
 bool mesh_device_sync(struct mesh *m, bool poll);
 
+/* Convert @kind, a WireGuard implementation (kernel, userspace or none), to enum tunnel_support. */
 enum tunnel_support mesh_support_of(enum wireguard_kind kind);
 
 /* mesh_reachability_probe.c: knock through the tunnel to @peer, unless a knock is under way or

@@ -23,8 +23,12 @@
  * is changed to off, or to wan if the nodes share a link. Pure.
  *
  * A pair is "sealed" when it also refuses plain text. A "knock" is a TCP connection through the
- * tunnel: any answer proves that packets cross it both ways. The "setting" is the cluster's
- * encryption setting, of which auto, on, wan and off are values.
+ * tunnel: any answer proves that packets cross it both ways. The "setting" is the cluster's encryption setting:
+ *
+ *     auto   encrypt between nodes whose kernels have WireGuard
+ *     on     encrypt between all nodes
+ *     wan    encrypt between nodes that do not share a link (a local network)
+ *     off    encrypt only where the tunnel is the only path
  */
 #ifndef WHERRY_NODE_NETWORK_MESH_PEER_ENCRYPTION_STATE_H
 #define WHERRY_NODE_NETWORK_MESH_PEER_ENCRYPTION_STATE_H
@@ -55,6 +59,7 @@ struct pair_report {
     bool probe; /* this is not a report, but a request to check again for WireGuard */
 } RECORD(pair_report);
 
+/* What this node knows about the pair: the input of the state machine. */
 struct pair_facts {
     enum encryption setting;
     int64_t setting_ms; /* when the setting was made */

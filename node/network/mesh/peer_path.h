@@ -19,7 +19,7 @@
  * Probes (hole_punch.h) leave from WireGuard's port but not through the device. They open the NAT
  * mappings on both sides and test all candidates at once, while a relayed session carries on.
  *
- * A relay forwards the pair's WireGuard packets between their relay addresses, inside its own
+ * A relay is a third node. It forwards the pair's WireGuard packets between their relay addresses (each node's second address on the device), inside its own
  * tunnels to both. Each end accepts them from one relay only, and the two may have no way to talk.
  * They agree because both apply the same rule to the same hints.
  *
@@ -79,11 +79,13 @@ enum path_detour {
     PATH_DETOUR_ONLY, /* instead of the node's announced address */
 };
 
+/* What this node knows about the path to one peer. */
 struct path {
-    int64_t id;
+    int64_t id; /* the peer's node ID */
     bool known; /* @witness, @key and @announced are valid */
     bool witness;
     struct wireguard_key key;
+    /* The endpoints at which the peer says that it can be reached. */
     struct wireguard_endpoint announced[PATH_ANNOUNCED_MAX];
     size_t announced_n;
 
@@ -124,6 +126,7 @@ struct path {
     int64_t distrust_ms; /* until when answers to probes are ignored */
 };
 
+/* This node's own properties, and its paths to all peers. */
 struct paths {
     int64_t self_id;
     bool witness;

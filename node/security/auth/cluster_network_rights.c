@@ -145,9 +145,8 @@ static int check_stack(struct store *store, const char *name, struct err *err)
     if (!found)
         return 0;
     return err_set(err, ERR_DENIED,
-                   "stack %.63s reaches other stacks through network " CLUSTER_NETWORK
-                   ", which requires a token for all stacks; have an admin deploy it once more, "
-                   "which takes it out",
+                   "this token cannot access stack %.63s while it is in network " CLUSTER_NETWORK
+                   ", which reaches other stacks; have an admin deploy it once more, which takes it out of that network",
                    name);
 }
 

@@ -145,8 +145,7 @@ static int check_dns_name(struct naming *n, const char *network, const char *nam
     if (!problem)
         return 0;
     return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, name,
-                          "service %.30s: the name %.50s %s, and network %.40s is shared; choose "
-                          "another, or %s",
+                          "service %.30s cannot use the DNS name %.50s (it %s) in shared network %.40s; choose another, or %s",
                           n->service, name, problem, network,
                           rights_grant_advice(n->store, n->stack));
 }
@@ -163,7 +162,7 @@ static int check_network(struct naming *n, const char *stack, const struct spec 
     if (str_equal(network, SOLO_NETWORK) && !find_attachment(stack, &n->deployed.spec, network))
         return err_set_reason(
             err, ERR_DENIED, REASON_NOT_OWNER, network,
-            "service %.63s: network %s is shared by all standalone containers; %s", n->service,
+            "service %.63s cannot join network %s, which is shared by all standalone containers; %s", n->service,
             network, rights_grant_advice(n->store, stack));
     for (size_t i = 0; i < in->aliases_n && rv == 0; i++)
         rv = check_dns_name(n, network, str_or_empty(in->aliases[i]), err);

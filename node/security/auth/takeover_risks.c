@@ -277,7 +277,7 @@ int shared_access_check_repository(struct store *store, const char *name, struct
     for (size_t i = 0; i < n && rv == 0; i++)
         if (any_follows(&services[i].spec, &pushed) && is_for_admins(store, &services[i]))
             rv = err_set(err, ERR_DENIED,
-                         "%.63s.%.63s uses this image and has access to the host: pushing or "
+                         "service %.63s.%.63s uses this image and has access to the host: pushing or "
                          "removing its tags requires the admin role",
                          str_or_empty(services[i].stack), str_or_empty(services[i].name));
     record_free_list(&service_type, services, n);

@@ -22,7 +22,7 @@ int offsite_target_open(struct daemon *d, const struct offsite_target *target,
     const struct seal_key *key;
     if (target->access.data.len == 0)
         return err_set(err, ERR_UNAVAILABLE,
-                       "the credentials of target %s were not restored: run 'wherry backup target "
+                       "the credentials of backup target %s were not restored: run 'wherry backup target "
                        "set --name %s --key-file KEY URL'",
                        target->name, target->name);
     if (keys_current(d->trust->keys, &key, err) < 0 ||

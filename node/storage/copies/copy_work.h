@@ -17,7 +17,7 @@
 
 struct copy_work {
     struct runtime *runtime;
-    struct drbd_copy drbd;
+    struct drbd_copy drbd; /* identifies the copy and its DRBD device */
     enum copy_step step;
     struct replication row; /* the volume's record in the cluster's state, without its strings */
     struct copy_facts facts;
@@ -29,8 +29,8 @@ struct copy_work {
     /* Results. */
     struct err err;
     int64_t needed_bytes; /* the size that MEASURE or SURVEY asks for */
-    struct drbd_copy_info info;
-    struct drbd_stamp stamp;
+    struct drbd_copy_info info; /* whether the copy's image file exists, and its size */
+    struct drbd_stamp stamp; /* the counter on the disk that detects a return to a snapshot */
     bool mounted;
     bool has_target; /* the directory or mount that receives a conversion's files exists */
     int percent;     /* the progress of COPY_AHEAD */

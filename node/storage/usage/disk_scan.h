@@ -3,7 +3,7 @@
  * disk_scan - measure what one stack has on this node's disk, and set the kernel's limit for it.
  *
  * A stack's data is a set of "parts": its volumes, and each container's writable layer, logs and
- * files from the Compose directory. If the file system has project quotas (as XFS and ext4 do),
+ * files from the Compose directory. If the file system has project quotas (the kernel's limits for a set of directories, as in XFS and ext4),
  * volumes and layers "join" the stack's quota project just before a task starts on them, and the
  * kernel counts them. All other parts are measured by walking their directories. The project's
  * limit is the stack's allowance minus the size of those other parts.
@@ -18,6 +18,7 @@
 
 struct runtime;
 
+/* A task of the stack on this node. */
 struct scanned_task {
     int64_t id;
     bool runs;
@@ -40,6 +41,7 @@ struct disk_parts {
     size_t n;
 };
 
+/* One measurement of a stack. The caller sets the fields up to @cpu_ns; the rest are results. */
 struct disk_scan {
     struct runtime *runtime;
     const char *data_dir;

@@ -6,7 +6,7 @@
  *     START ──► RUN (a->step is 1) ──exit 0──► START ──► … ──► RUN (a->step is 0)
  *                 └──failed──► the restart policy, and then that step again
  *
- * @a is the agent, the state machine that runs the task. A step runs as the task's container
+ * @a is the agent, the state machine that runs the task, and START and RUN are two of its phases. a->step is the number of the current init container, or 0 for the main container. A step runs as the task's container
  * (runtime/container/lifecycle/init_container_step.h), so it passes the same checks before its
  * start (gate.h) and is stopped in the same ways. But during a step the task is reported as
  * starting, and runs no health checks or hooks. The number of the next step is read from the

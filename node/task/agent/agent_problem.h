@@ -36,12 +36,12 @@ struct agent_problem {
     struct task_problem crashes; /* the latest series of crashes, even a single or past one */
     bool looping;                /* that series is reported as a crash loop */
     int64_t calm_since_ms;       /* the start of this run, or its last crash */
-    struct task_problem health;
-    struct task_problem ports;
-    int64_t ports_due_ms;
+    struct task_problem health; /* the health check has not passed */
+    struct task_problem ports; /* nothing listens on a port */
+    int64_t ports_due_ms; /* when the ports are checked next */
     int64_t ports_since_ms; /* SILENT_PORT_MS and WRONG_PORT_MS count from this time */
     bool ports_missed;      /* the last check found a closed port, which may be just a reload */
-    struct task_problem reported;
+    struct task_problem reported; /* the worst of these problems, which the cluster is told */
     char *last_failure; /* NULL if the task has not failed, or has recovered */
 };
 

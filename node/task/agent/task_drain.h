@@ -13,7 +13,7 @@
  * If the service sets a fixed drain time, open requests are not counted. That time starts when all
  * nodes have stopped sending.
  *
- * Nodes keep no state for a question: it is repeated until the answer is final. Loop thread.
+ * A node that is asked keeps no state: the question is repeated until the answer is final. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_AGENT_TASK_DRAIN_H
 #define WHERRY_NODE_TASK_AGENT_TASK_DRAIN_H
@@ -25,7 +25,7 @@ struct daemon;
 
 enum {
     DRAIN_BLIND_MS = 500, /* the wait where nodes cannot be asked, or connections cannot be seen */
-    DRAIN_PATIENT_MS = 3600000,
+    DRAIN_PATIENT_MS = 3600000, /* the longest drain of a task that nothing is waiting for */
 };
 
 /* A question or an answer between nodes, which is sent as a message of the kind BUS_DRAIN. */

@@ -69,15 +69,15 @@ struct gate {
  * only its on_wait() is called. */
 #define GATES(X)                                                                                   \
     X(docker_run_gate) /* a container of 'docker run' is created, stopped or restarted */          \
-    X(stopped_gate)    /* 'docker stop' of a service's task */                                     \
+    X(stopped_gate)    /* keeps a service's task stopped after 'docker stop' */                    \
     X(turn_gate)       /* a new task waits until the task that it replaces has ended */            \
-    X(init_gate)       /* init containers that another replica runs for all */                     \
+    X(init_gate)       /* waits for init containers that another replica runs for all */           \
     X(sleep_gate)      /* the task sleeps, or waits for enough memory to wake */                   \
     X(partner_gate)    /* waits for the task whose namespaces this task joins */                   \
-    X(depends_gate)    /* depends_on */                                                            \
+    X(depends_gate)    /* waits for the services in depends_on */                                  \
     X(lease_gate)      /* a task with `single: true` runs only while this node has a lease */      \
-    X(hold_gate)       /* a backup or restore on this node */                                      \
-    X(restore_gate)    /* a restore from a backup target */                                        \
+    X(hold_gate)       /* keeps the task stopped during a backup or restore on this node */        \
+    X(restore_gate)    /* keeps the task stopped during a restore from an off-site backup */       \
     X(volume_gate)     /* waits until the task's replicated volumes are mounted */                 \
     X(writer_gate)     /* waits while a removed service still writes to the same storage */        \
     X(slot_gate)       /* waits until anonymous and per-replica volumes are on this node */        \

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds the ordered list of all gates, the checks that can delay or stop a task (gate.h). */
 #include "node/task/gates/gate.h"
 
 #include <stddef.h>
