@@ -7,8 +7,7 @@
  *
  * A window is a fixed-size part of a file. Each window is cut into chunks at boundaries that depend
  * on the content (a gear hash, as in FastCDC), so an insertion changes only the chunks around it. A
- * tar header is a chunk of its own, since a new build changes every time stamp. A list has 4 bytes
- * of size (little-endian) and 16 of SHA-256 for each chunk. Versions that cut differently still
+ * tar header is a chunk of its own, since a new build changes every time stamp. A chunk list describes the chunks of one window, and is what the machines exchange instead of the data. It has 4 bytes of size (little-endian) and 16 of SHA-256 for each chunk. Versions that cut differently still
  * interoperate, but find fewer matches. Any thread.
  */
 #ifndef WHERRY_BASE_DELTA_CHUNK_MATCHING_H
@@ -30,7 +29,7 @@ struct chunk_index {
     struct chunk *chunks;
     size_t n;
     int64_t size; /* the total size of the windows added so far */
-    bool sorted;
+    bool sorted;  /* @chunks has been sorted for lookups since the last window was added */
 };
 
 /* A new file as a sequence of runs: byte ranges that either occur in the old file or are new. Start

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Convert ("fold") a window of tokens (gzip_tokens.h) back to the file's original bytes. */
 #include "base/delta/gzip_tokens.h"
 
 #include "base/base.h"

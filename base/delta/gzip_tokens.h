@@ -36,10 +36,11 @@ enum {
     GZIP_TOKENS_MAX = 4 << 20,   /* the largest size of a window, in bytes */
     GZIP_HEAD_BYTES = 7,         /* the size of a head without its bits */
     GZIP_TAIL_BYTES = 12,        /* the size of the fields after a window's heads */
-    GZIP_ESCAPE = 0xff,
-    GZIP_ESCAPED = 0x80,
+    GZIP_ESCAPE = 0xff,          /* the first byte of a match token, and of the literal FF */
+    GZIP_ESCAPED = 0x80,         /* the second byte of the literal FF */
 };
 
+/* The kind of a head, which says what the tokens that belong to the head stand for. */
 enum gzip_head {
     GZIP_OUTSIDE, /* data outside a deflate stream; its tokens are the bytes themselves */
     GZIP_STORED,  /* an uncompressed deflate block */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Convert ("unfold") a window of a gzip file to the tokens that gzip_tokens.h describes. */
 #include "base/delta/gzip_tokens.h"
 
 #include "base/base.h"

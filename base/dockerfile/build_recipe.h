@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * build_recipe - what an image is built from, and how a build is to be run.
+ * build_recipe - what an image is built from (its "recipe"), and the request to build it (a build "order").
+ *
+ * The recipe is the Dockerfile, the build context and the options that affect the image. Its digest is recorded with each result, so an unchanged recipe need not be built again. The order adds the image's names, the secrets and the limits.
  */
 #ifndef WHERRY_BASE_DOCKERFILE_BUILD_RECIPE_H
 #define WHERRY_BASE_DOCKERFILE_BUILD_RECIPE_H
@@ -72,6 +74,7 @@ struct build_order {
     size_t logins_n;
 } RECORD(build_order);
 
+/* An image that a build has produced. */
 struct build_result {
     char *source;   /* the recipe_digest() of the recipe that was built */
     char *image;    /* "docker.io/library/shop-web@sha256:…" */

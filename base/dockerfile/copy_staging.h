@@ -20,6 +20,7 @@ struct err;
 struct staging {
     int top;          /* the directory of the source tree */
     const char *path; /* the staging directory */
+    /* The rules for the files of the source tree that are left out. */
     const struct dockerignore *excluded;
     const char *mode; /* a valid mode for dockerfile_chmod(), or NULL */
     bool parents;     /* COPY --parents: keep each source's path, or its part after "/./" */

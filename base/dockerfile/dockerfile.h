@@ -74,7 +74,7 @@ struct dockerfile {
     struct instruction *steps;
     size_t steps_n;
     /* The rest is filled in by dockerfile_resolve(). */
-    struct build_scope globals;
+    struct build_scope globals; /* the ARGs before the first FROM, and the platform variables */
     struct build_stage *stages;
     size_t stages_n;
     struct build_input *inputs; /* what the needed stages refer to, without duplicates */

@@ -142,7 +142,7 @@ int fileset_parse(const char *data, size_t len, struct fileset *ret, struct err 
     if (len <= magic || memcmp(data, FILESET_MAGIC, magic) != 0)
         return err_set(
             err, ERR_CORRUPT,
-            "the file list has an unknown format: it is damaged, or from a newer release");
+            "the list of uploaded files has an unknown format: it is damaged, or from a newer release");
     for (const char *at = data + magic, *end = data + len; at < end;) {
         cleanup_free char *numbers = take_string(&at, end);
         cleanup_free char *path = take_string(&at, end);
@@ -153,7 +153,7 @@ int fileset_parse(const char *data, size_t len, struct fileset *ret, struct err 
         e.content = content;
         bytes += e.size;
         if (!whole || bytes > FILESET_BYTES_MAX || !may_follow(&set, &e))
-            return err_set(err, ERR_CORRUPT, "invalid entry %zu in the file list", set.n + 1);
+            return err_set(err, ERR_CORRUPT, "the list of uploaded files is damaged: entry %zu is invalid", set.n + 1);
         e.offset = offsets[e.pack];
         offsets[e.pack] += e.size;
         e.path = steal(&path);
@@ -210,6 +210,6 @@ int fileset_copy(int from, int64_t offset, int64_t len, int to, const char *dige
         return err_errno(err, failed, "copy");
     if (len > 0 || (digest && strcmp(found, digest) != 0))
         return err_set(err, ERR_CORRUPT,
-                       "the content does not match its digest: the file was changed or damaged");
+                       "a file was changed or damaged: its content does not match its digest");
     return 0;
 }

@@ -2,6 +2,8 @@
 /*
  * fileset - a tree of files that is named by one digest and stored as blobs of the image store.
  *
+ * Build contexts and a project's mounted files reach the nodes in this form. Its blobs are:
+ *
  *     manifest    an OCI image manifest with the config FILESET_CONFIG; its digest names the set
  *     list        its first layer: every entry, sorted by path
  *     packs       its other layers: the contents of files, end to end, in the order of the list

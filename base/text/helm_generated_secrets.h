@@ -17,6 +17,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* The value of one key of a Secret. @data is borrowed. */
 struct secret_text {
     const char *data;
     size_t len;

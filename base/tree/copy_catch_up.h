@@ -3,7 +3,7 @@
  * copy_catch_up - decide when a live copy of a tree (tree_reader.h) has caught up, so that its
  * writers can be stopped for the last pass.
  *
- * Pure; any thread.
+ * A live copy runs while programs still write to the tree. It works in passes: the first copies everything, and each later pass copies what has changed since the one before. Pure; any thread.
  */
 #ifndef WHERRY_BASE_TREE_COPY_CATCH_UP_H
 #define WHERRY_BASE_TREE_COPY_CATCH_UP_H
@@ -17,7 +17,7 @@ enum {
 
 /* The passes so far. Start with a zeroed struct. */
 struct tree_passes {
-    int n;
+    int n;           /* the number of passes since the start, or since the copy last caught up */
     int64_t last_ms; /* how long the latest pass took */
 };
 

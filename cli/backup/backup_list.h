@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * backup_list - print the local and off-site backups for `wherry backup ls`.
+ *
+ * A target is a place for off-site backups: a restic repository, such as one in an S3 bucket. A job is recurring work for one target, such as backing up one volume. Each successful backup is a snapshot.
  */
 #ifndef WHERRY_CLI_BACKUP_BACKUP_LIST_H
 #define WHERRY_CLI_BACKUP_BACKUP_LIST_H
@@ -13,11 +15,11 @@ struct cli;
 /* One object of the --json output. It describes either a local backup (a file with the cluster's
  * state on a node's disk) or an off-site backup job. The first fields match struct backup_entry. */
 struct backup_row {
-    char *node;
-    char *path;
-    char *cluster;
+    char *node;    /* the node that has the file, or that runs the job */
+    char *path;    /* for a local backup, the file's path on that node */
+    char *cluster; /* for a local backup, the first digits of the cluster's UUID */
     int64_t at_ms; /* when the file was made or the job last succeeded; 0 if it never did */
-    int64_t index; /* for a local backup, the log index of the saved state */
+    int64_t index; /* for a local backup, the Raft log index of the saved state */
     int64_t size;
     char *kind; /* "local", or a name from enum offsite_kind */
     /* The remaining fields are only for off-site jobs; see struct offsite_job_info. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * cluster_restore - the options, progress display and summary that 'cluster restore --from' and
- * 'machine add --restore' share.
+ * 'machine add --restore' share. Both commands rebuild a cluster from its off-site backups.
  */
 #ifndef WHERRY_CLI_BACKUP_CLUSTER_RESTORE_H
 #define WHERRY_CLI_BACKUP_CLUSTER_RESTORE_H
@@ -15,10 +15,10 @@ enum {
 };
 
 struct cluster_restore_options {
-    const char *url;
-    const char *at;
-    const char *cluster;
-    bool keep_tokens;
+    const char *url;     /* the repository that holds the backups */
+    const char *at;      /* --at: a time, or the ID of a backup of the cluster's state */
+    const char *cluster; /* --cluster: which cluster to restore, if the repository has several */
+    bool keep_tokens;    /* --keep-tokens: keep the old cluster's client tokens and CA */
 };
 
 /* Rows of an option table, for a struct @s with a member "struct cluster_restore_options restore"

@@ -215,10 +215,10 @@ static int wait_for_jobs(struct waiting *w, int64_t timeout_ms, struct err *err)
         if (left == 0)
             return 0;
         if (left < 0 && (!cli_may_retry(left) || now_ms - heard_ms > OUTAGE_MS))
-            return err_wrap(err, "stopped waiting, but the jobs go on");
+            return err_wrap(err, "stopped waiting, but the backup jobs continue in the cluster");
         if (timeout_ms > 0 && now_ms - begun_ms >= timeout_ms)
             return err_set(err, ERR_TIMEOUT,
-                           "timed out, but the jobs go on: see 'wherry backup ls'");
+                           "timed out, but the backup jobs continue in the cluster: see 'wherry backup ls'");
         if (left > 0) {
             heard_ms = now_ms;
             if (!w->cli->quiet)
@@ -318,7 +318,7 @@ static int run_jobs(struct cli *cli, const struct run_options *o,
         struct err cause = *err;
         return err_set_from(
             err, &cause, rv,
-            "%s; to write the state to a file, run 'wherry cluster backup save ./%s'", cause.msg,
+            "%s; to write the cluster's state to a file, run 'wherry cluster backup save ./%s'", cause.msg,
             cli->command->name);
     }
     for (size_t i = 0; i < list.targets_n && rv == 0; i++) {

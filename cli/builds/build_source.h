@@ -4,9 +4,11 @@
  *
  *     struct build_source source = {.build = build};
  *     build_source_open(&source, platform, err);     reads the Dockerfile
- *     build_source_scan(&source, err);               completes the recipe in build->order
+ *     build_source_scan(&source, err);               puts the contexts' digests into build->order
  *     build_source_send(cli, &source, label, err);   only if it has to be built
  *     build_source_release(&source);
+ *
+ * build->order is the build request for a node. Its recipe holds everything that decides what is in the image (base/dockerfile/build_recipe.h).
  */
 #ifndef WHERRY_CLI_BUILDS_BUILD_SOURCE_H
 #define WHERRY_CLI_BUILDS_BUILD_SOURCE_H
@@ -23,6 +25,7 @@ struct build_source {
     char *folder;    /* the directory of the build context */
     char *path;      /* the Dockerfile's path; NULL if its text is inline in the Compose file */
     char *checkouts; /* a temporary folder for Git repositories, or NULL */
+    /* The number of repositories that were cloned into @checkouts. */
     size_t checkouts_n;
     struct files_scan *scans; /* the main build context, then the additional contexts */
     size_t scans_n;

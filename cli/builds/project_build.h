@@ -2,6 +2,8 @@
 /*
  * project_build - decide which images of a project have to be built, and build them.
  *
+ * The rule depends on the keys that the service has in the Compose file:
+ *
  *     build: alone          the image is built unless a node has one built from the same inputs
  *     build: and image:     as in Docker Compose, an existing image of that name is used if the
  *                           stack runs it, or if a node or the registry has it. Once the cluster
@@ -18,9 +20,10 @@
 struct build_options {
     bool build;    /* build even the images that could be pulled */
     bool no_build; /* use the last build, whatever has changed */
-    bool pull;
-    bool no_cache;
+    bool pull;     /* ask registries for the base images, even if a node has them */
+    bool no_cache; /* do not use the build cache */
     bool dry_run; /* only report what would be built */
+    /* The node to build on. If NULL, the cluster chooses one. */
     const char *node;
     /* The commit of a deploy from Git. If set, a warning is printed when an existing image is used
      * instead of building this commit. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* node: the daemon, and commands about members. */
+/* The command 'wherry node', and its subcommands ls, inspect and run (which runs the daemon). */
 #include "cli/cluster/node_run_options.h"
 
 #include "base/base.h"

@@ -2,7 +2,7 @@
 /*
  * files_scan - read a folder or a file of this machine as a file set (base/fs/fileset.h).
  *
- * Nothing is copied: files_send.h reads the files again to send the packs (blobs of concatenated
+ * A file set lists a tree's files, and is named by one digest. Nothing is copied: files_send.h reads the files again to send the packs (blobs of concatenated
  * file contents) that a node lacks. Links in a folder stay links; sockets, pipes, devices and
  * .DS_Store files are left out, and so are setuid bits.
  */
@@ -14,6 +14,7 @@
 #include "base/fs/filter_verdict.h"
 #include "cluster/api/api.h"
 
+/* Which owners and modes the entries get in the file set. */
 enum files_owners {
     FILES_OWNERS_NONE, /* everything belongs to root; modes are kept */
     /* World-readable entries belong to root, with mode 644 or 755, so that the digest does not
@@ -36,7 +37,7 @@ struct files_scan_options {
  * cli/git/git_prepare_checkout.c gives such a target to the links of a Git checkout that must not be used. */
 #define FILES_BARRED_LINK "/wherry-barred-link-"
 
-/* Indexes into files_scan.blobs. */
+/* Indexes into files_scan.blobs. The packs follow each other from FILES_BLOB_PACKS on. */
 enum {
     FILES_BLOB_MANIFEST,
     FILES_BLOB_CONFIG,
@@ -45,8 +46,9 @@ enum {
 };
 
 struct files_scan {
+    /* The digest that names the file set. */
     char digest[DIGEST_TEXT];
-    int64_t bytes;
+    int64_t bytes; /* the total size of the files */
     int64_t files; /* the number of files and symbolic links */
     char *folder;  /* the directory that the set's paths are relative to */
     /* A hash of the files' names, inodes and times. Any write changes it, unless @fresh is set. */
@@ -55,7 +57,7 @@ struct files_scan {
     struct buf facts; /* the file metadata that is hashed into @stamp */
     struct fileset set;
     struct buf documents[FILES_BLOB_PACKS]; /* the content of the manifest, config and list */
-    struct files_blob *blobs;
+    struct files_blob *blobs;               /* the digest and size of each blob */
     size_t blobs_n;
 };
 

@@ -52,7 +52,7 @@ static int explain(char *output, struct err *err)
 {
     cleanup_buf struct buf clean = BUF_INIT;
     if (is_full(output))
-        return err_set(err, ERR_TOOBIG, "too large");
+        return err_set(err, ERR_TOOBIG, "the repository is too large: git ran out of space");
     for (size_t i = 0; i < ARRAY_SIZE(explanations); i++)
         if (strstr(output, explanations[i].said))
             return err_set(err, ERR_UNAVAILABLE, "%s", explanations[i].meaning);

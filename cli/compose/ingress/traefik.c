@@ -206,7 +206,7 @@ static void add_entry(struct reader *r, const struct entries *all, const struct 
         if (!alike)
             compose_warn(
                 r, traefik_place(r, entry->rule),
-                "%.150s: differs from the HTTPS router, so requests are redirected to HTTPS",
+                "%.150s: this HTTP router is ignored and its requests are redirected to HTTPS, because it differs from the HTTPS router for the same address",
                 entry->rule.key);
         return;
     }
@@ -241,6 +241,6 @@ void traefik_mention(struct reader *r)
     }
     if (rule.key)
         compose_warn(r, traefik_place(r, rule),
-                     "to have Wherry use Traefik labels, add 'x-wherry: {traefik-labels: true}' at "
+                     "Traefik labels are ignored; to use them, add 'x-wherry: {traefik-labels: true}' at "
                      "the top level; set it to false to hide this warning");
 }

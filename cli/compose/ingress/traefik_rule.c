@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A router's rule as a list of alternatives:
+ * Parse the rule of a Traefik router into the hosts and paths that it matches. The grammar is:
  *
- *     either = both {"||" both}    both = term {"&&" term}    term = "(" either ")" | NAME(`a`, …)
+ *     either = both {"||" both}
+ *     both   = term {"&&" term}
+ *     term   = "(" either ")" | NAME(`a`, …)
  */
 #include "cli/compose/ingress/traefik.h"
 
