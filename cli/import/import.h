@@ -35,7 +35,7 @@ struct import_item {
     enum import_kind kind;
     char *name;   /* the name that the object gets in the cluster */
     char *source; /* a volume's directory, or an image's id (empty if the image is pulled) */
-    int64_t size_bytes;
+    int64_t size_bytes; /* the size of a volume, image, config or secret */
     int64_t away_ms; /* the estimated downtime of a service, or the time to copy a volume */
     bool replaces;   /* the import would overwrite the cluster's volume of the same name */
 } RECORD(import_item);

@@ -6,6 +6,7 @@
  *
  *     kube_objects_read()    the documents of all files become objects
  *     kube_sort_kinds()      kinds without effect are left out, and unsupported kinds refused
+ *     kube_objects_settle()  objects get their namespaces, and duplicates are refused
  *     kube_read_data()       ConfigMaps and Secrets are decoded
  *     kube_read_workloads()  each container becomes a Compose service, each workload a kube_pod
  *     kube_read_services()   Services, routes and network policies are applied to those pods
@@ -15,8 +16,7 @@
  * A pass reports errors to k->errs and continues, so that one run shows all mistakes. A "node" here
  * is a YAML node. Every getter accepts a NULL node, and treats a null field as missing. Getters
  * mark the fields that they return as read, for kube_report_unread(). All nodes and strings belong
- * to the struct kube. Each node records its file, line, object and path, which are added to
- * messages automatically.
+ * to the struct kube. Each node records its file, line, object and path, which are added to messages automatically. A field or parameter called @at is the node that a message points to. "The input" is all manifests that are translated together.
  */
 #ifndef WHERRY_CLI_KUBE_KUBE_READER_H
 #define WHERRY_CLI_KUBE_KUBE_READER_H
@@ -82,10 +82,10 @@ struct kube {
     size_t values_n;     /* the keys and values read so far, limited by KUBE_VALUES_MAX */
     size_t bytes;        /* the total size of their text */
     size_t inline_bytes; /* the size of the configs written inline in the Compose document */
-    struct kube_node *nodes;
-    void **owned;
+    struct kube_node *nodes; /* a linked list of all YAML nodes, used to free them */
+    void **owned; /* the memory given to kube_own() */
     size_t owned_n;
-    const char **no_effect;
+    const char **no_effect; /* the names for the warning about fields and kinds without effect */
     size_t no_effect_n;
 };
 
@@ -180,8 +180,7 @@ void kube_no_effect(struct kube *k, const struct yaml *node, const char *path);
  * and below @at as read. @at may be NULL. */
 void kube_no_effect_named(struct kube *k, const struct yaml *at, const char *what);
 
-/* --- the Compose document (kube_compose_tree.c)
- * ------------------------------------------------------ */
+/* --- the Compose document (kube_compose_tree.c) ----------------------------------------------- */
 
 /* These functions build the Compose document. Each new node gets the file position of @at, or the
  * position of its parent if @at is NULL. Values are literal:
@@ -232,8 +231,7 @@ const char *kube_free_name(struct kube *k, const char *section, const char *name
 /* Add a pod of @object to k->pods, for the caller to fill. Its lists are freed with @k. */
 struct kube_pod *kube_add_pod(struct kube *k, const struct kube_object *object);
 
-/* --- memory (kube_yaml_node.c)
- * -------------------------------------------------------------------- */
+/* --- memory (kube_yaml_node.c) ---------------------------------------------------------------- */
 
 /* Format a string that stays valid as long as @k. */
 const char *kube_printf(struct kube *k, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -241,8 +239,7 @@ const char *kube_printf(struct kube *k, const char *fmt, ...) __attribute__((for
 /* Make @k the owner of @memory, which is then freed together with @k. Returns @memory. */
 void *kube_own(struct kube *k, void *memory);
 
-/* --- ConfigMaps and Secrets (kube_configmaps_secrets.c)
- * ---------------------------------------------------- */
+/* --- ConfigMaps and Secrets (kube_configmaps_secrets.c) --------------------------------------- */
 
 /* One key of a ConfigMap or Secret, with its value. */
 struct kube_entry {

@@ -66,13 +66,12 @@ static void judge_binding(struct kube *k, const struct kube_pod *pod,
     const char *right = role ? first_right(k, role) : NULL;
     if (right)
         kube_error(k, role->root,
-                   "lets %s %.64s %s, so that program needs the Kubernetes API, which Wherry does "
-                   "not have; if it can run without the API, use --skip %s",
+                   "lets %s %.64s %s, so that workload needs the Kubernetes API, which Wherry does not have; if it can run without the API, use --skip %s",
                    pod->object->kind, pod->object->name, right, role->kind);
     else if (!role && str_equal(kind, "ClusterRole") && !strstr(name, "psp") &&
              !strstr(name, ":scc:"))
         kube_error(k, binding->root,
-                   "gives %s %.64s the role '%.64s', so that program needs the Kubernetes API, "
+                   "gives %s %.64s the role '%.64s', so that workload needs the Kubernetes API, "
                    "which Wherry does not have; if it can run without the API, use --skip %s",
                    pod->object->kind, pod->object->name, name, binding->kind);
 }

@@ -65,8 +65,8 @@ struct machine_facts {
 struct machine_result {
     char *host;
     char *name;
-    char *state;
-    char *error;
+    char *state; /* the last text of its progress line */
+    char *error; /* why it failed; "" if it did not fail */
     char **notes;
     size_t notes_n;
 } RECORD(machine_result);
@@ -76,7 +76,7 @@ struct machine {
     char *host;    /* [USER@]HOST[:PORT] */
     char *name;    /* NULL until it is known */
     char *control; /* the control socket of its shared ssh connection */
-    bool connected, sudo;
+    bool connected, sudo; /* @sudo: the ssh user is not root, so commands run through sudo */
     char *password;   /* for sudo, or NULL */
     char *unlock_key; /* the key to unlock the node after a restart, or NULL */
     char *address;    /* the machine's address on the ssh connection */
@@ -95,7 +95,7 @@ struct fleet {
     struct cli *cli;
     struct fleet_options options;
     char seconds[24]; /* the timeout, for scripts */
-    struct scratch scratch;
+    struct scratch scratch; /* a temporary directory, which has the ssh control sockets */
     struct machine *machines[FLEET_MAX];
     size_t n;
     bool silent; /* show no progress */

@@ -5,11 +5,11 @@
  *
  * An upgrade calls them in this order:
  *
- *     restart_safety_note()          once, before the first node
- *     restart_safety_ask_key()
- *     restart_safety_vacate()        or restart_safety_drain() before a reboot
- *     restart_safety_await_copies()  then the caller restarts the node
- *     restart_safety_await()
+ *     restart_safety_note()          record the services' health; once, before the first node
+ *     restart_safety_ask_key()       fetch the key that unlocks the node after its restart
+ *     restart_safety_vacate()        move tasks away; before a reboot, use restart_safety_drain()
+ *     restart_safety_await_copies()  wait for replicated volumes; then the caller restarts the node
+ *     restart_safety_await()         wait until the node and the services are healthy again
  */
 #ifndef WHERRY_CLI_MACHINE_RESTART_SAFETY_H
 #define WHERRY_CLI_MACHINE_RESTART_SAFETY_H

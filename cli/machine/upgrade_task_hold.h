@@ -14,7 +14,7 @@
  * task_hold_end(). Main thread.
  *
  * Call task_hold_begin() first and task_hold_end() last. In between, put task_hold_node() and
- * task_hold_release_node() around the restart of each node.
+ * task_hold_release_node() around the restart of each node. task_hold_pause() and task_hold_unpause() are for a reboot: they pause the restarting node itself, not the others, so that it gets no new tasks while it is drained.
  */
 #ifndef WHERRY_CLI_MACHINE_UPGRADE_TASK_HOLD_H
 #define WHERRY_CLI_MACHINE_UPGRADE_TASK_HOLD_H
@@ -32,7 +32,7 @@ struct task_hold {
     bool stopped_rebalancing; /* task_hold_end() must turn rebalancing back on */
     char **paused;            /* the other nodes that were paused instead of a hold */
     size_t paused_n;
-    struct sigaction old_actions[3];
+    struct sigaction old_actions[3]; /* the earlier handlers of the three deferred signals */
 };
 
 /* Fill in @hold, and turn rebalancing off if the cluster's level needs that. Call task_hold_end()

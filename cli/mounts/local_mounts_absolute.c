@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Handles absolute paths that no node has. As bind mounts their tasks would wait for ever, so:
+ * Handles bind mounts of absolute paths that no node has, whose tasks would otherwise wait forever:
  *
- *     in the project's folder ("${PWD}/conf")    is taken as the relative path
- *     one that Docker Compose would create       becomes a volume on the called node, or else
- *                                                is created on the node that its task goes to
+ *     a path in the project's folder ("${PWD}/conf")   is treated like the relative path
+ *     a path that Docker Compose would create          becomes a volume on the called node, or else
+ *                                                      is created on the node that runs the task
  *
- * The long syntax gets only the volume. That keeps all tasks with the data, whereas a mount that
- * creates its source gives a task on another node an empty directory.
+ * A mount in Compose's long syntax can only become a volume. A volume keeps all tasks with the data,
+ * whereas a mount that creates its source gives a task on another node an empty directory.
  *
  * A path that any node has, or that is deployed as a bind mount, stays a bind mount.
  */

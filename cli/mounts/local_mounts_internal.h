@@ -3,9 +3,16 @@
  * local_mounts_internal - the types and steps shared by the files that implement local_mounts.h.
  *
  * A source is a local path that services mount, and its fate is how it gets into their containers.
- * The called node is the node that this client is connected to. The main steps are
- * local_mounts_find(), local_mounts_scan(), local_mounts_compare() and local_mounts_rewrite(), in
- * this order.
+ * The called node is the node that this client is connected to. The steps run in this order:
+ *
+ *     local_mounts_claim()              absolute paths that no node has become sources too
+ *     local_mounts_find()               list the sources, and decide the fate of each
+ *     local_mounts_follow_services()    mark the sources whose services need other nodes
+ *     local_mounts_keep_live()          avoid copies of paths that another service writes to
+ *     local_mounts_scan()               read the files to upload
+ *     local_mounts_warn_of_placement()  warn of services that cannot run on the called node
+ *     local_mounts_compare()            find out what each upload would change
+ *     local_mounts_rewrite()            after the upload, rewrite the project's mounts
  */
 #ifndef WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_INTERNAL_H
 #define WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_INTERNAL_H
@@ -54,7 +61,7 @@ struct source {
     /* For FATE_MACHINE, the node on which another service writes to the path, or NULL. */
     const char *live_node;
     struct files_scan scan; /* its files; the digest is empty if there is nothing to upload */
-    int64_t sent_bytes;
+    int64_t sent_bytes; /* the bytes that were uploaded, or would be in a dry run */
     int64_t updated; /* the number of files that the upload changes in its volume */
     bool changed;    /* the services that mount it must be updated */
 };

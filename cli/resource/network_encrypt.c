@@ -193,7 +193,7 @@ static int run_encrypt(struct cli *cli, const void *options, int words_n, char *
         return 0;
     return err_set_reason(
         err, ERR_TIMEOUT, REASON_ENCRYPTION_PENDING, NULL,
-        "%.100s did not switch yet; the nodes keep trying to change the encryption mode: %s",
+        "the node pairs %.100s did not switch to the new encryption mode yet, and keep trying: %s",
         late.data,
         info.mode == ENCRYPTION_OFF ? "see 'wherry status'"
                                     : "open 7400/udp between them, and see 'wherry status'");

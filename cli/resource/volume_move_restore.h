@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * volume_move_restore - the commands that start, follow and cancel a move or restore of a volume.
+ *
+ * A restore replaces the data of a volume, so the functions below call it a replacement.
  */
 #ifndef WHERRY_CLI_RESOURCE_VOLUME_MOVE_RESTORE_H
 #define WHERRY_CLI_RESOURCE_VOLUME_MOVE_RESTORE_H

@@ -87,7 +87,7 @@ static bool read_path(const struct ingress *in, const struct yaml *at, struct ku
     route->strip = str_equal(rewrite, prefix_forms[form].rewrite);
     if (!route->strip)
         kube_error(in->k, in->notes.rewrite,
-                   "can only strip the path '%.64s', as /$2 does for /app(/|$)(.*)", path);
+                   "this rewrite is not supported: Wherry can only strip the path '%.64s' from requests, as the target /$2 does for the path /app(/|$)(.*)", path);
     return route->strip;
 }
 

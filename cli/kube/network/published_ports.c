@@ -107,7 +107,7 @@ static void publish_own_port(struct publishing *p, const struct kube_service *se
             return;
         kube_warn(
             p->k, port->at,
-            "the ingress needs port %" PRId64 ", so this Service port is published %s", port->port,
+            "Wherry's HTTP ingress needs port %" PRId64 ", so this Service port is published %s", port->port,
             has_node_port ? "only on its nodePort"
                           : "on a free port from 30000 on; set nodePort to choose the number, "
                             "or add an Ingress");

@@ -98,7 +98,7 @@ const struct kube_service_port *kube_backend_port(struct kube_sites *sites,
         return NULL;
     if (!service || service->pods_n == 0) {
         kube_error(k, backend->at,
-                   "Service %.64s %s, but a route must lead to a workload of its stack",
+                   "cannot use this backend: Service %.64s %s; name a Service that selects a workload, and deploy both together with this object",
                    backend->name,
                    !service                ? "is not in this input"
                    : service->has_selector ? "selects no workload that has its ports"
@@ -275,8 +275,7 @@ static bool settle_rivals(struct kube_sites *sites, struct kube_route *route, do
         route->http |= r->http && !r->to_https;
         if (is_first && !has_twin(sites, r, route))
             kube_error(sites->k, r->at,
-                       "%s %s also has the address %.100s%.100s, with another backend or other "
-                       "access rules",
+                       "conflicts with %s %s, which also serves %.100s%.100s, with another backend or other access rules",
                        route->object->kind, route->object->name, r->host, r->path);
     }
     return true;
@@ -332,8 +331,7 @@ static void put_guard(struct kube_sites *sites, struct kube_route *route, struct
             kube_words_add(sites->k, &guard.allow, private_ranges[i]);
         if (route->private_at != sites->warned_at)
             kube_warn(sites->k, route->private_at,
-                      "this name suggests a private network, but Wherry has one ingress for all "
-                      "sites, so the route is limited to clients with private addresses");
+                      "only clients with private addresses are allowed, because the name of this class, Gateway or entry point suggests a private network, and Wherry has one ingress for all sites");
         sites->warned_at = route->private_at;
     }
     kube_guard_put(sites->k, &guard, map);

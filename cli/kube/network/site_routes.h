@@ -29,12 +29,14 @@ struct kube_guard {
      * are unused. */
     const char *auth_service;
     int64_t auth_port;
+    /* The path to request from that service, and "authelia" or "authentik" if it is one of those products. Both may be NULL. */
     const char *auth_path, *auth_provider;
     struct kube_words auth_headers; /* headers copied from the auth service's reply */
 };
 
+/* One host and path, with the settings for its requests and the workload that gets them. */
 struct kube_route {
-    const struct kube_object *object;
+    const struct kube_object *object; /* the Ingress, HTTPRoute or IngressRoute */
     const struct yaml *at;
     const char *host, *path;
     bool exact;      /* match only @path itself, not the paths below it */
@@ -63,12 +65,13 @@ struct kube_route {
     /* @rate_limit is in requests per minute, and @max_body in bytes. 0 means not set. */
     int64_t timeout_s, rate_limit, max_body;
 
-    const struct kube_pod *pod;
-    int64_t port;
+    const struct kube_pod *pod; /* the workload that gets the requests; NULL if it only redirects */
+    int64_t port; /* the container port of @pod */
     double share;            /* this backend's share of the requests that match @rule */
     const struct yaml *rule; /* the rule in the manifest that the route comes from */
 };
 
+/* The routes that have been collected from all objects so far. */
 struct kube_sites {
     struct kube *k;
     const struct kube_services *services;
@@ -84,7 +87,7 @@ struct kube_backend {
     const struct yaml *at;
     const char *namespace, *name;
     const char *port; /* a number or a name; NULL: use the Service's only port */
-    double weight;
+    double weight; /* its share of a rule's requests, relative to the rule's other backends */
 };
 
 /* Append @word to @words. Copies of the struct that were made earlier do not change. */

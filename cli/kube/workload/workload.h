@@ -2,8 +2,7 @@
 /*
  * workload - the types and helpers for translating Kubernetes workloads and their pods.
  *
- * A workload becomes one Compose service for its main container. Each further container becomes a
- * service that shares the main service's network, and each init container becomes an entry in the
+ * A workload is an object that runs pods, such as a Deployment or a Job. It becomes one Compose service for its main container. Each further container (a sidecar) becomes a service that shares the main service's network, and each init container becomes an entry in the
  * main service's pre_start list.
  *
  * Mistakes are reported with kube_error(), and the translation goes on. Fields that are never
@@ -25,10 +24,10 @@ enum {
 };
 
 enum workload_mode {
-    WORKLOAD_REPLICATED,
-    WORKLOAD_STATEFUL,
-    WORKLOAD_GLOBAL,
-    WORKLOAD_JOB,
+    WORKLOAD_REPLICATED, /* a Deployment, a ReplicaSet, or a Pod that always restarts */
+    WORKLOAD_STATEFUL,   /* a StatefulSet */
+    WORKLOAD_GLOBAL,     /* a DaemonSet */
+    WORKLOAD_JOB,        /* a Job, a CronJob, or a Pod that runs to completion */
 };
 
 /* All workloads in the manifests that are translated together. */
@@ -65,9 +64,10 @@ struct workload {
 };
 
 enum container_role {
+    /* The pod's default-container. Without that annotation, it is the first container that writes to a claim, else the first with a readiness probe, else the first. */
     ROLE_MAIN,
-    ROLE_SIDECAR,
-    ROLE_INIT,
+    ROLE_SIDECAR, /* any other container that keeps running */
+    ROLE_INIT,    /* an init container that runs to completion */
 };
 
 struct kube_container {
