@@ -66,7 +66,7 @@ static int check_builds(const struct compose_project *edited, const struct compo
         if (!known)
             return err_set(
                 err, ERR_UNSUPPORTED,
-                "cannot build the image of %.63s here, and its build settings are new or changed",
+                "the build settings of %.63s are new or changed, but the web UI cannot build images",
                 edited->services[edited->builds[i].service].name);
     }
     return 0;
@@ -93,7 +93,7 @@ static int keep_image(const struct versions *v, const struct compose_project *ed
     if (!built && build && !(build->named && str_equal(v->deployed->image, spec->image)))
         return err_set(
             err, ERR_UNSUPPORTED,
-            "cannot build the image of %.63s here, and no deployed service runs that image",
+            "%.63s needs an image that no deployed service runs, but the web UI cannot build images",
             v->name);
     if (!built)
         return 0;
@@ -163,7 +163,7 @@ static int keep_mount(const struct versions *v, size_t index, const char *direct
             return 0;
         return err_set(
             err, ERR_UNSUPPORTED,
-            "cannot upload files for %.63s here, and its mount of %.80s is new or changed", v->name,
+            "the web UI cannot upload files for %.63s, whose mount of %.80s is new or changed", v->name,
             m->source);
     }
     const bool relative = m->kind == MOUNT_FILES;

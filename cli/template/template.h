@@ -10,7 +10,7 @@
  *
  * Everything from a catalog is untrusted. The functions that add to a template return no error.
  * Instead, the first error is kept in app->failure, and the steps above return it. A "site" is a
- * host name and path whose HTTP requests go to a service. One thread.
+ * host name and path whose HTTP requests go to a service. Use a template from one thread only.
  */
 #ifndef WHERRY_CLI_TEMPLATE_TEMPLATE_H
 #define WHERRY_CLI_TEMPLATE_TEMPLATE_H

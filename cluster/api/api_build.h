@@ -24,7 +24,7 @@ enum {
     BUILD_WAIT_MS = 500,    /* build.read waits this long for output */
 };
 
-/* An image that the caller needs. */
+/* A "wish": an image that the caller needs. */
 struct build_wish {
     char *image;
     char *service;    /* a service that runs the image */
@@ -63,7 +63,7 @@ struct build_find_reply {
 
 struct build_start_request {
     char *node;
-    struct build_order order;
+    struct build_order order; /* what to build, and how (base/dockerfile/build_recipe.h) */
 } RECORD(build_start_request);
 
 struct build_start_reply {

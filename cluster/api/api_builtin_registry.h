@@ -6,8 +6,8 @@
  *                     push_login_request -> empty
  *     push.offer      find out which of these layers a node has, in any compression
  *                     push_offer -> push_offer
- *     push.similar    list the chunks (base/delta/chunk_matching.h) of a stored layer that may resemble
- *                     a new layer, so that only the differences need to be uploaded
+ *     push.similar    list the chunks (base/delta/chunk_matching.h) of a stored layer that may
+ *                     resemble a new layer, so that only the differences need to be uploaded
  *                     push_similar_request -> push_similar_reply
  *     push.blob       verify an upload (image.upload) and keep it for a manifest
  *                     push_blob_request -> empty
@@ -69,7 +69,7 @@ struct push_run {
 } RECORD(push_run);
 
 struct push_blob_request {
-    char *upload;
+    char *upload; /* identifies the data that was sent with image.upload */
     char *digest;
     char *similar;         /* the digest of the stored blob that @runs copy from */
     struct push_run *runs; /* how to assemble the blob; if empty, the upload is the whole blob */

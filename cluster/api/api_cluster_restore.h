@@ -16,7 +16,7 @@
 #include "base/offsite/offsite_access.h"
 
 struct cluster_restore_request {
-    struct offsite_access access;
+    struct offsite_access access; /* where the backups are, and the keys to read them */
     int64_t at_ms;  /* use the newest backups up to this time; 0: no limit */
     char *snapshot; /* an ID prefix of the backup of the cluster's state; "": choose by @at_ms */
     char *cluster; /* a prefix of the old cluster's UUID; "": the cluster that was backed up last */
@@ -29,6 +29,7 @@ struct cluster_restore_request {
     bool keep_tokens; /* keep the old client tokens valid, and therefore keep the old CA too */
 } RECORD(cluster_restore_request);
 
+/* The progress of one volume, file or image. */
 struct cluster_restore_item {
     char *kind; /* "volume", "file" or "image" */
     char *name;

@@ -5,6 +5,7 @@
 
 #include "store/spec/stack_inputs.h"
 
+/* How serious a finding is. */
 enum deploy_level {
     DEPLOY_WARNING,
     /* A running service would lose its data, share it with a second writer, lose a setting or a
@@ -12,9 +13,10 @@ enum deploy_level {
     DEPLOY_DANGEROUS,
 } WORDS(deploy_level);
 
+/* A "finding": one problem that a check has found, as a warning that programs can read too. */
 struct deploy_finding {
     enum deploy_level level;
-    char *reason; /* base/reason.h */
+    char *reason; /* a fixed word for the kind of problem (base/reason.h) */
     char *object; /* the stack, or "STACK.SERVICE" */
     char *message;
     bool is_confirmed; /* the client has already had its user confirm this finding */

@@ -18,7 +18,7 @@
 
 struct path_node_info {
     char *node;
-    enum path_state state;
+    enum path_state state; /* what @node has at the path */
 } RECORD(path_node_info);
 
 struct path_info {

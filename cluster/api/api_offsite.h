@@ -207,10 +207,11 @@ struct offsite_progress_request {
     char *node;
 } RECORD(offsite_progress_request);
 
+/* What one running job is doing. */
 struct offsite_step {
     char *target;
     struct offsite_job_key job;
-    char *step;
+    char *step; /* a text for users, such as "dumping" or "uploading" */
     int64_t done_bytes;
     int64_t total_bytes; /* 0: not known */
 } RECORD(offsite_step);

@@ -14,6 +14,8 @@
  *     volume.move            volume_move_request -> restore_list_reply
  *     volume.replace         volume_replace_request -> restore_list_reply
  *     volume.operations      empty -> restore_list_reply
+ *
+ * An "operation" is a restore, a move to another node, or a conversion to or from a volume with two copies. A struct restore_info describes any of them. A backup "target" is a restic repository.
  */
 #ifndef WHERRY_CLUSTER_API_API_OFFSITE_RESTORE_H
 #define WHERRY_CLUSTER_API_API_OFFSITE_RESTORE_H
@@ -27,6 +29,7 @@ struct backup_selector {
     int64_t at_ms;  /* select the newest backup up to this time */
 } RECORD(backup_selector);
 
+/* The backup that a selector has selected. */
 struct chosen_backup {
     char *target;
     char *snapshot;

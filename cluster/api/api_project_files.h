@@ -50,6 +50,7 @@ struct files_look_request {
     size_t specs_n;
 } RECORD(files_look_request);
 
+/* A volume of the stack, as earlier deploys left it. */
 struct files_volume {
     char *name;
     char *home;   /* the node that has its data; "": none yet */
@@ -57,6 +58,7 @@ struct files_volume {
     char *files;  /* the digest of the file set that the last deploy sent for it */
 } RECORD(files_volume);
 
+/* A deployed service of the stack, and its mounts. */
 struct files_service {
     char *name; /* without the name of its stack */
     struct mount_spec *mounts;

@@ -10,6 +10,8 @@
  *     compose.inspect   name_request -> pasted_source
  *     compose.start     pasted_request -> job_reply
  *     compose.progress  pasted_progress_request -> pasted_progress
+ *
+ * The page.* methods are about the web UI itself. The pasted_* records are about Compose files that a user pastes, uploads or edits there. A "job" is one plan or deploy of such files.
  */
 #ifndef WHERRY_CLUSTER_API_API_UI_H
 #define WHERRY_CLUSTER_API_API_UI_H

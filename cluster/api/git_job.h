@@ -29,6 +29,7 @@ enum git_job_kind {
     GIT_JOB_CLEAN, /* remove the volumes of a preview */
 } WORDS(git_job_kind);
 
+/* The daemon's request to the child. */
 struct git_order {
     enum git_job_kind kind;
     struct git_settings settings;
@@ -48,6 +49,7 @@ struct git_order {
     bool lists_default;
 } RECORD(git_order);
 
+/* The child's reply. */
 struct git_answer {
     struct git_outcome outcome;
     char *listing;     /* for a poll: the output of `git ls-remote --symref` */

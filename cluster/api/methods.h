@@ -5,7 +5,7 @@
  *
  * A row is only a list of names, and each user expands the columns that it needs. The records of
  * requests and replies are in api.h. Only the daemon expands the handler column, so this header
- * does not depend on the daemon.
+ * does not depend on the daemon. In identifiers, an API method is called a "verb".
  */
 #ifndef WHERRY_CLUSTER_API_METHODS_H
 #define WHERRY_CLUSTER_API_METHODS_H

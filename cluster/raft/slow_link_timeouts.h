@@ -24,6 +24,7 @@
 
 struct consensus;
 
+/* The state of the link to one peer, which sets the pace of the timeouts for that peer. */
 struct pace_link {
     bool connected;
     int64_t rtt_ms;

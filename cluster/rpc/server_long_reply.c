@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps a response that is too large for one message, while the client reads it in parts. */
 #include "cluster/rpc/server_internal.h"
 
 #include "base/base.h"

@@ -7,6 +7,7 @@
 
 #include "node/api/quota.h"
 
+/* This is daemon.verbs. A "verb" is an API method. */
 struct verbs_parts {
     struct callers *callers; /* tracks the open calls of remote clients (callers.h) */
     struct quota quota;      /* limits the open calls of each other node */

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * api_docker_run - the API calls for standalone containers, which `docker run` creates in the
- * cluster (store/spec/docker_run.h). Loop thread.
+ * cluster (store/spec/docker_run.h). Identifiers call such a container "solo". Loop thread.
  */
 #ifndef WHERRY_NODE_API_CONTAINER_API_DOCKER_RUN_H
 #define WHERRY_NODE_API_CONTAINER_API_DOCKER_RUN_H
 
 #include "node/api/api.h"
 
-/* Propose @change, which is borrowed, and answer @c when the container's node has carried it
+/* Propose @change (an action on a container, such as start or stop), which is borrowed, and answer @c when the container's node has carried it
  * out. */
 void docker_run_act(struct api_call *c, const struct change_solo_act *change);
 

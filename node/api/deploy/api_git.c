@@ -208,7 +208,7 @@ static int set_login(struct setting *s, const struct git_set_request *r,
     const char *token = str_or_empty(r->token), *key = str_or_empty(r->ssh_key);
     if (*token && transport != GIT_HTTPS)
         return err_set(err, ERR_INVALID,
-                       "a token requires an https:// URL; over ssh, use a deploy key");
+                       "a git access token requires an https:// URL; over ssh, use a deploy key");
     if ((*key || r->new_key) && transport != GIT_SSH)
         return err_set(err, ERR_INVALID,
                        "a deploy key requires an ssh URL, such as git@HOST:OWNER/NAME.git");

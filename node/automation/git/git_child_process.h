@@ -5,7 +5,7 @@
  *
  * A "git source" is a repository that the cluster deploys from. A "preview" is a temporary stack
  * for one of its branches. A "row" is a record in the cluster state, and a "step" is one pass of
- * the loop in gitops.h.
+ * the loop in gitops.h. A "task" here is a struct git_task, which is one such child process, and not a service's container. To "propose" a change is to submit it to the Raft log.
  */
 #ifndef WHERRY_NODE_AUTOMATION_GIT_GIT_CHILD_PROCESS_H
 #define WHERRY_NODE_AUTOMATION_GIT_GIT_CHILD_PROCESS_H
@@ -32,12 +32,13 @@ struct git_task {
     bool is_yield;    /* the task runs no child, and only stops a preview to free quota */
 };
 
-/* When the work for the row @id is due next, by clock_boot_ms(). */
+/* When the work for the row @id (a git source or one of its stacks) is due next, by clock_boot_ms(). */
 struct git_due {
     int64_t id;
     int64_t at_ms;
 };
 
+/* The state of the loop in gitops.h. */
 struct gitops {
     struct daemon *daemon;
     struct controller *controller;
@@ -83,7 +84,7 @@ bool gitops_is_due(struct gitops *g, int64_t at_ms);
  * and with a valid token. */
 void git_polls_step(struct gitops *g, const struct git_source *sources, size_t n);
 
-/* Stop one of the previews among @rows if production needs the quota that it uses
+/* Stop one of the previews among @rows if the source's main stack needs the quota that it uses
  * (store/quota/preview_yield.h). */
 void git_previews_yield(struct gitops *g, const struct git_stack *rows, size_t n);
 

@@ -72,7 +72,7 @@ static int locate(struct runtime *rt, struct item_source *s, struct err *err)
     if (is_disk(s))
         return mount_disk(rt, s, err);
     if (!key && *str_or_empty(s->volume.folder))
-        return err_set(err, ERR_UNSUPPORTED, "%s cannot be backed up", s->volume.folder);
+        return err_set(err, ERR_UNSUPPORTED, "cannot back up the volume, because its data is in %s, which is not an ordinary data directory", s->volume.folder);
     s->path = storage_identity_path(rt, key ? key : s->item->storage);
     if (key && storage_identity_check(rt, &s->use, err) < 0)
         return err->code;
@@ -122,7 +122,7 @@ int item_source_open(struct runtime *rt, struct item_source *s, struct err *err)
     if (s->is_new && s->was_saved && is_disk(s))
         return err_set_reason(
             err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, s->item->item,
-            "the volume was not backed up, because its disk has held data but is empty now");
+            "the volume was not backed up, because its disk is empty now although an earlier backup has files from it");
     return 0;
 }
 

@@ -19,6 +19,7 @@
 
 struct daemon;
 
+/* Where the files of one item are on this node: the "source" of its backup. */
 struct item_source {
     const struct offsite_item *item;
     struct volume volume;            /* set if the item is a named volume, and otherwise zeroed */

@@ -91,12 +91,12 @@ static int write_piece(struct output *o, const unsigned char *piece, size_t len,
 {
     if (o->dump->max_bytes > 0 && *o->dump->bytes + (int64_t)len > o->dump->max_bytes)
         return err_set(err, ERR_NOSPACE,
-                       "it wrote more than twice its stack's disk quota: raise the quota");
+                       "its output is more than twice its stack's disk quota: raise the quota");
     if (*o->dump->bytes >= o->check_bytes) {
         o->check_bytes += ROOM_CHECK_BYTES;
         if (volume_capture_room(o->dir, o->dump->reserve_bytes) < ROOM_CHECK_BYTES)
             return err_set(err, ERR_NOSPACE,
-                           "it would fill this node's disk after %" PRId64 " MiB: free some space",
+                           "its output would fill this node's disk (%" PRId64 " MiB written so far): free some space",
                            *o->dump->bytes >> 20);
     }
     int rv = fd_write_all(o->file, piece, len);

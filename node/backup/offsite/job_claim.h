@@ -6,8 +6,7 @@
  *     BEGINNING ──► RUNNING ──all jobs ended──► CLEANING ──► REPORTING ──► done
  *         └──refused────────────────────────────────────────────────────────┘
  *
- * While a claim is RUNNING, the claim_ops of its kind do the work. Everything runs on the loop
- * thread, except that a claim_work_cb runs on a worker. While the worker runs, the loop changes
+ * While a claim is RUNNING, the claim_ops of its kind do the work. CLEANING removes the temporary files, and REPORTING waits until every END has been applied. Everything runs on the loop thread, except that a claim_work_cb runs on a worker. While the worker runs, the loop changes
  * only the atomic and the private fields.
  *
  * No node assigns backup jobs. A node "claims" a job that is due by proposing BEGIN, which Raft
@@ -33,8 +32,7 @@ typedef int (*claim_work_cb)(struct claim *claim, struct err *err);
 
 /* The functions that implement one kind of claim. */
 struct claim_ops {
-    /* Start the next work with claim_run(), or end jobs with claim_end(). This is called after each
-     * work with the work's @result. While no work runs, it is also called at each poll, with code
+    /* Start the next piece of work (a claim_work_cb) with claim_run(), or end jobs with claim_end(). This is called after each piece with its @result. While no work runs, it is also called at each poll, with code
      * 0. It must end all jobs once the claim is canceled. */
     void (*step)(struct claim *claim, const struct err *result);
     /* Optional. Cancel the claim if it must not continue. This is called at each poll, even while
@@ -47,6 +45,7 @@ struct claim_ops {
 extern const struct claim_ops save_volumes_ops, save_state_ops, prune_ops, drill_ops,
     database_drill_ops;
 
+/* One job of a claim. */
 struct claim_job {
     struct offsite_item item;
     struct offsite_job row;        /* the job's record in the cluster state when the claim began */
