@@ -76,7 +76,7 @@ static int read_answer(const struct buf *out, struct http_client_response *ret, 
     size_t body_len = strtoul(at, &at, 10);
     size_t left = out->len - (size_t)(at - out->data);
     if (headers_len >= left || body_len >= left - headers_len)
-        return err_set(err, ERR_UNKNOWN, "truncated response from wherry-image");
+        return err_set(err, ERR_UNKNOWN, "wherry-image, the helper program that sends the request, returned an incomplete result");
     *ret = (struct http_client_response){.status = (int)status};
     buf_append(&ret->headers, at + 1, headers_len);
     buf_append(&ret->body, at + 1 + headers_len, body_len);

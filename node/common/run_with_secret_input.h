@@ -19,9 +19,7 @@ enum {
 };
 
 /* Run @argv, append its stdout to @out and its stderr to @errors (which may be the same buffer),
- * and return its exit status, or 128 plus the signal's number if a signal ended it. The program is
- * killed, with its own children, after
- * @timeout_ms (ERR_TIMEOUT) or once *@cancel is true (ERR_CANCELED). @cancel may be NULL. */
+ * and return its exit status, or 128 plus the signal's number if a signal ended it. The program and its children are killed when the time @timeout_ms is over (ERR_TIMEOUT), or once *@cancel is true (ERR_CANCELED). @cancel may be NULL. */
 int child_run(const char *const *argv, const char *input, int64_t timeout_ms,
               const atomic_bool *cancel, struct buf *out, struct buf *errors, struct err *err);
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
+ * The pools of worker threads that run blocking jobs (job.h).
+ *
  * The loop never waits for a worker. A worker has a lower priority and can lose its processor for
  * tens of milliseconds, also while it holds a lock, is inside pthread_cond_wait() or inside
  * uv_async_send(). So jobs pass both ways on stacks without a lock, workers sleep on a semaphore,

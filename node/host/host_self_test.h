@@ -4,7 +4,7 @@
  * container with a network, a volume and limits. Then it tries each optional program that is
  * installed.
  *
- * The test runs in a child process with mount and network namespaces of its own, so a daemon on the
+ * The function names call the test a "trial". It runs in a child process with mount and network namespaces of its own, so a daemon on the
  * same machine is not disturbed. Blocking; the calling process must be root and have a single
  * thread.
  */

@@ -18,10 +18,7 @@ struct prune_view {
     size_t snapshots_n;
 };
 
-/* Return true if @snapshot is this cluster's backup of an image, and nothing needs it any more. A
- * backup of any cluster's state that uses the image needs the image's newest snapshot that is not
- * later than the state. The newest snapshot of all is needed as long as any backed-up state or any
- * current service uses the image. */
+/* Return true if @snapshot is this cluster's backup of an image, and nothing needs it any more. An image can have several snapshots. The newest is needed while a current service or any backed-up cluster state uses the image. An older one is needed only by a state that uses the image, and was backed up between that snapshot and the next. */
 bool prune_is_unused_image(const struct prune_view *view, const struct restic_snapshot *snapshot);
 
 /* True when the cluster should forget the backup job @job: what it backs up no longer exists, or

@@ -4,7 +4,7 @@
  * an uploaded archive, a volume snapshot, old data that was set aside, or the node that a volume is
  * moving from.
  *
- * Blocking; any thread.
+ * The function names call that source the restore's "origin". @work is the restore that is in progress (restore_disk_steps.h). Blocking; any thread.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_FETCH_NON_BACKUP_SOURCE_H
 #define WHERRY_NODE_BACKUP_RESTORE_FETCH_NON_BACKUP_SOURCE_H

@@ -456,7 +456,7 @@ static int open_volume(const struct restore_work *work, char **ret_dir, struct e
         cleanup_free char *real = realpath(dir, NULL);
         if ((*str_or_empty(v->folder) || v->id == 0) && !str_equal(real, dir))
             return err_set(err, ERR_DENIED,
-                           "%.150s now passes through a symlink, so nothing is restored there",
+                           "cannot restore into %.150s, because that path now passes through a symlink",
                            dir);
     } else if (volume_ensure(work->rt, work->in.row.storage, &dir, err) < 0 ||
                (*str_or_empty(mount.type) && volume_mount(dir, &mount, err) < 0)) {
@@ -558,7 +558,7 @@ int restore_work_load(struct restore_work *work, struct err *err)
     cleanup_buf struct buf database = BUF_INIT;
     cleanup_free char *dir = NULL;
     if (work->in.loader.load_n == 0 || (has(work, PRISTINE) && !work->in.loader.is_given))
-        return err_set(err, ERR_FAILED, "%.130s no longer has a command that loads the dump",
+        return err_set(err, ERR_FAILED, "cannot load the database dump, because service %.130s no longer has a command for loading it",
                        work->in.row.service);
     if (file_read(fetched, PATH_MAX, &database, err) < 0 || open_volume(work, &dir, err) < 0)
         return err->code;

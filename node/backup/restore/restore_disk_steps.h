@@ -37,20 +37,21 @@ struct restore_input {
     struct dump_loader loader;  /* the command that loads the dump */
     char *container;            /* the container in which the dump is loaded */
     char *netns;                /* the container's network namespace, as in struct dump_load */
-    struct offsite_image image;
-    struct change_file_written file;
+    struct offsite_image image; /* the image to restore, if any */
+    struct change_file_written file; /* the changed project file to restore, if any */
     /* The specs of the services that a move interrupts, so that their images are fetched in
      * advance. */
     struct spec *images;
     size_t images_n;
 } RECORD(restore_input);
 
+/* The input, progress and result of one step, which a worker thread runs. */
 struct restore_work {
     struct runtime *rt;
     struct restore_input in;
     const struct restic *restic; /* for restore_work_fetch() */
     struct secret_mask *mask;    /* for restore_work_load(); owned */
-    struct exchanges *exchanges;
+    struct exchanges *exchanges; /* for calls to other nodes; unrelated to exchanging files */
     struct transfer **transfer; /* the transfer of a move, kept from the first step to the last */
     atomic_bool *cancel;
     _Atomic int64_t percent;          /* the progress of a load or a transfer */

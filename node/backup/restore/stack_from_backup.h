@@ -15,6 +15,7 @@
 
 struct store;
 
+/* One stack as it was read from the backup, ready to be deployed. */
 struct stack_copy {
     /* The specs in this request refer to configs and secrets by name, without a version, as
      * contents_resolve() expects. */

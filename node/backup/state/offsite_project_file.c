@@ -61,7 +61,7 @@ int offsite_file_locate(struct runtime *rt, const struct change_file_written *fi
     char *dir = files_copy_changed(rt, &copy);
     if (!dir)
         return err_set(err, ERR_NOTFOUND,
-                       "this node has no changed copy of %.150s to back up or restore",
+                       "cannot back up or restore %.150s: this node has no copy of it that a container has changed",
                        file->source);
     *ret_dir = dir;
     return 0;

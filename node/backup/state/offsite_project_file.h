@@ -16,7 +16,7 @@ struct err;
 struct runtime;
 struct store;
 
-/* Get the stack, source and deployed version of the file @item (written_file_name()); ret->node_id
+/* Fill @ret with the stack, the source path and the deployed version of the file that is backed up under the name @item (written_file_name()); ret->node_id
  * is left 0. Returns ERR_NOTFOUND if no service mounts the file writable. Call it on the thread
  * that owns the store. */
 int offsite_file_find(struct store *store, const char *item, struct change_file_written *ret);

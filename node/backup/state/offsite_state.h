@@ -24,17 +24,18 @@ enum {
     OFFSITE_STATE_FILES = 2, /* one file for the state and one for the key */
 };
 
+/* A copy of the cluster's state and key that is about to be backed up. */
 struct offsite_state_copy {
     struct offsite_image *images; /* the images that must be backed up with this state */
     size_t images_n;
     struct backup_header header; /* offsite_state_copy() already sets time_ms and index */
     /* Set by offsite_state_write(). */
-    struct restic_source sources[OFFSITE_STATE_FILES];
-    int64_t bytes;
+    struct restic_source sources[OFFSITE_STATE_FILES]; /* the files for restic to save */
+    int64_t bytes; /* their total size */
 
-    struct buf state;
+    struct buf state; /* the serialized state, until it has been written */
     struct seal_key key;
-    char *dir;
+    char *dir; /* the temporary directory that has the files */
     char *paths[OFFSITE_STATE_FILES];
 };
 

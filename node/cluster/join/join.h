@@ -5,6 +5,8 @@
  * To join, the new machine connects to the bus (the TLS connections between nodes) of any node as
  * an unknown peer (a "stranger"), and presents its token and key. That node asks the leader to add
  * it. The answer has the cluster's CA, the new node's id and the addresses of the other nodes.
+ *
+ * In the function names, to "found" a cluster means to create it.
  */
 #ifndef WHERRY_NODE_CLUSTER_JOIN_JOIN_H
 #define WHERRY_NODE_CLUSTER_JOIN_JOIN_H

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Asks the other nodes whether this node was removed from the cluster while it was away. */
 #include "node/cluster/member/expelled.h"
 
 #include "base/base.h"

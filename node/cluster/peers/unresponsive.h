@@ -19,6 +19,7 @@ enum {
     SILENCE_AGAIN_MS = 1000, /* replaces SILENCE_MS for a node that timed out last time */
 };
 
+/* For each node that this node has called, how long it has been silent. */
 struct unresponsive {
     struct silent_member {
         int64_t id;

@@ -5,7 +5,7 @@
  * The daemon does not parse them itself. It starts its own binary as `wherry pasted`, which enters
  * a sandbox with the caller's files (cli/web_ui_deploy.c) and then calls this node like any remote
  * command line, with the caller's token. So the messages and permission checks are the same as for
- * `wherry deploy`. Loop thread.
+ * `wherry deploy`. The request structs call such files "pasted". Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_COMPOSE_UPLOAD_H
 #define WHERRY_NODE_FRONTEND_UI_COMPOSE_UPLOAD_H

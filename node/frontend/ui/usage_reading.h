@@ -10,12 +10,14 @@
 
 struct daemon;
 
+/* The counters of one container, or of the machine. */
 struct counters {
     int64_t time_ns; /* when they were read; 0: they could not be read */
     int64_t run;     /* the container's run number, which changes at a restart */
     int64_t cpu_ns, memory_bytes, rx_bytes, tx_bytes; /* all but memory are running totals */
 };
 
+/* The counters of this machine and of all its tasks at one moment. */
 struct reading {
     int64_t at_ms; /* the cluster's time of this reading */
     int64_t index; /* the version of the cluster's state that @tasks is from */

@@ -6,7 +6,9 @@
  * change. Otherwise the node's certificate is signed again with the server's names and addresses
  * added. The result is kept in DATA/http.crt, so that a browser's security exception survives a
  * restart. A node without the CA's key (a voting-only witness, or a node whose keys are still
- * locked) presents its node certificate unchanged. Loop thread.
+ * locked) presents its node certificate unchanged.
+ *
+ * A struct site holds the names and the certificate of one server. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_WEB_SERVER_NAMES_AND_CERT_H
 #define WHERRY_NODE_FRONTEND_WEB_SERVER_NAMES_AND_CERT_H
@@ -29,7 +31,7 @@ void server_name_free(struct site *site);
 /* Return true if @name is one of the server's host names, ignoring case. */
 bool server_name_has_name(const struct site *site, const char *name);
 
-/* Present the node's own certificate to clients, even if the user gave one with --http-cert. */
+/* Present the certificate that this node has as a member of the cluster, even if the user gave one with --http-cert. */
 void server_name_use_members(struct site *site);
 
 /* Return true if the server must use TLS: the user gave a certificate, or other machines can reach

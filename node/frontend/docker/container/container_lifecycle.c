@@ -120,7 +120,7 @@ static bool read_grace(struct docker_request *q, int64_t *ret_ms)
     char *end;
     int64_t seconds = strtol(text, &end, 10);
     if (*end) {
-        docker_refuse(q, 400, "invalid value for t: %s", text);
+        docker_refuse(q, 400, "invalid stop timeout t=%s: expected a number of seconds", text);
         return false;
     }
     *ret_ms = !*text ? -1 : (seconds < 0 || seconds > STOP_MAX_S ? STOP_MAX_S : seconds) * 1000;

@@ -12,8 +12,7 @@ struct docker_mac {
 
 /* Copy the "MacAddress" of @json, Docker's settings of an endpoint or a container, to @attachment,
  * the container's entry for one network. If @attachment has an address already, that address is
- * kept. An invalid address sets
- * @err to ERR_INVALID. */
+ * kept. If the address is invalid, set @err to ERR_INVALID. */
 void docker_mac_read(struct daemon *d, const json_t *json, struct attachment *attachment,
                      struct err *err);
 

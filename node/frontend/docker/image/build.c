@@ -63,7 +63,7 @@ static int read_network(const struct docker_request *q, const char *text, struct
                        "a build cannot share a container's network: name one of its networks");
     if (store_level(q->daemon->store) < NETWORK_LEVEL)
         return err_set(err, ERR_UNSUPPORTED,
-                       "building in a network requires version 0.10 on all nodes");
+                       "building with --network NAME requires Wherry version 0.10 on all nodes");
     if (swarm_find(q->daemon, TABLE_NETWORK, text, &network, err) < 0)
         return err->code;
     order->recipe.network = steal(&network.name);

@@ -8,7 +8,7 @@
 #include "node/frontend/docker/image/cluster_images.h"
 
 /* Return the entries of GET /images/json that pass q->filters, newest first, as a new JSON array.
- * Call docker_catalog_describe() (catalog.h) on @q first. If a filter is invalid, answer @q with an
+ * Call docker_catalog_describe() (cluster_images.h) on @q first. If a filter is invalid, answer @q with an
  * error and return NULL. */
 json_t *docker_images_of(struct docker_request *q);
 

@@ -121,7 +121,7 @@ static void take_constraint(struct swarm_reading *r, const char *given)
     const char *key = trim(text), *value = trim(sign + 2);
     if (str_equal(key, "node.role")) {
         if (str_equal(value, "manager") == negated)
-            swarm_warn(r, "%s is ignored: every node is a manager; use a label", given);
+            swarm_warn(r, "constraint %s is ignored: every node is a manager; use a node label instead", given);
         return;
     }
     if (str_equal(key, "node.platform.arch"))
@@ -184,7 +184,7 @@ static void take_spread(struct swarm_reading *r, json_t *value)
         if (str_starts(key, "node.labels."))
             json_array_append_new(labels, json_string(key));
         else
-            swarm_warn(r, "spread=%s is ignored: tasks spread over nodes and node.labels.KEY", key);
+            swarm_warn(r, "spread=%s is ignored: only spread=node.labels.KEY is supported", key);
     }
     swarm_strings(labels, "", &r->spec->spread, &r->spec->spread_n, r->err);
 }
