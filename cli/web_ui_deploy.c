@@ -148,7 +148,8 @@ static void encode_source(const struct pasted_request *r, struct buf *out)
     record_encode(&pasted_source_type, &bare, out);
     if (out->len > STACK_SOURCE_MAX)
         buf_reset(out);
-    cli_warn("the files are too large to save for later editing in the web UI (limit %d KiB): keep your own copy of %s",
+    cli_warn("the files are too large to save for later editing in the web UI (limit %d KiB): keep "
+             "your own copy of %s",
              STACK_SOURCE_MAX >> 10, out->len ? "the added files" : "the Compose file");
 }
 

@@ -65,8 +65,9 @@ static bool is_ready(struct await *a, struct err *err)
     }
     if (!d->ip.s_addr || host_address_routed(&routed) || clock_boot_ms() - a->begin_ms > SETTLE_MS)
         return true;
-    err_set(err, ERR_UNAVAILABLE, "there is no default route yet, and %s may still get its previous address %s",
-            d->name, a->last);
+    err_set(err, ERR_UNAVAILABLE,
+            "there is no default route yet, and %s may still get its previous address %s", d->name,
+            a->last);
     return false;
 }
 

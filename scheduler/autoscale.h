@@ -3,7 +3,10 @@
  * autoscale - decide how many tasks a service needs for its load.
  *
  * The load is that of all tasks together, so it means the same before and after the count changes,
- * and tasks that are still starting do not cause a second scale-up. A "sample" is the load during one period. The "up-delay" and "down-delay" are the service's settings for how long a high or low load must last, and a "target" is the CPU or request rate that one task should have. These rules keep the count steady:
+ * and tasks that are still starting do not cause a second scale-up. A "sample" is the load during
+ * one period. The "up-delay" and "down-delay" are the service's settings for how long a high or low
+ * load must last, and a "target" is the CPU or request rate that one task should have. These rules
+ * keep the count steady:
  *
  *  1. It rises when the latest sample, and most samples of the last up-delay, need more tasks.
  *  2. It falls only when fewer tasks could have carried every sample of a whole down-delay at 80 %

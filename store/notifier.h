@@ -46,10 +46,10 @@ struct notifier_rules {
 /* A finding of `wherry status` that was sent and is not resolved yet. The strings are copied from
  * the finding. */
 struct alert {
-    char *level; /* the severity */
-    char *kind; /* the kind of object that has the problem, such as "service" or "volume" */
-    char *about; /* that object's name, such as "shop.web"; "": the cluster */
-    char *text; /* a description of the problem */
+    char *level;  /* the severity */
+    char *kind;   /* the kind of object that has the problem, such as "service" or "volume" */
+    char *about;  /* that object's name, such as "shop.web"; "": the cluster */
+    char *text;   /* a description of the problem */
     char *advice; /* what the user can do about it */
     int64_t since_ms;
     char *stack;                     /* the stack that the finding is about */

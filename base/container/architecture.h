@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * architecture - translate CPU architecture names to the names that container images use, which are those of Go's GOARCH ("amd64", "arm"). Kernels ("aarch64"), distributions ("armhf") and Docker's official images ("arm32v7") use other names. Pure functions; any thread.
+ * architecture - translate CPU architecture names to the names that container images use, which are
+ * those of Go's GOARCH ("amd64", "arm"). Kernels ("aarch64"), distributions ("armhf") and Docker's
+ * official images ("arm32v7") use other names. Pure functions; any thread.
  */
 #ifndef WHERRY_BASE_CONTAINER_ARCHITECTURE_H
 #define WHERRY_BASE_CONTAINER_ARCHITECTURE_H

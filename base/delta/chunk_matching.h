@@ -7,8 +7,10 @@
  *
  * A window is a fixed-size part of a file. Each window is cut into chunks at boundaries that depend
  * on the content (a gear hash, as in FastCDC), so an insertion changes only the chunks around it. A
- * tar header is a chunk of its own, since a new build changes every time stamp. A chunk list describes the chunks of one window, and is what the machines exchange instead of the data. It has 4 bytes of size (little-endian) and 16 of SHA-256 for each chunk. Versions that cut differently still
- * interoperate, but find fewer matches. Any thread.
+ * tar header is a chunk of its own, since a new build changes every time stamp. A chunk list
+ * describes the chunks of one window, and is what the machines exchange instead of the data. It has
+ * 4 bytes of size (little-endian) and 16 of SHA-256 for each chunk. Versions that cut differently
+ * still interoperate, but find fewer matches. Any thread.
  */
 #ifndef WHERRY_BASE_DELTA_CHUNK_MATCHING_H
 #define WHERRY_BASE_DELTA_CHUNK_MATCHING_H

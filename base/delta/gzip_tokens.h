@@ -6,9 +6,9 @@
  * After a change, all later bytes of a gzip file differ, because its blocks get different
  * boundaries and Huffman codes. But the literals and matches that they encode soon become the same
  * as before. So a file is converted ("unfolded") to these tokens, with the blocks' headers
- * ("heads") stored apart, and compared in that form (base/delta/chunk_matching.h). Unlike recompressing,
- * converting back ("folding") restores the exact bytes, whichever program wrote the file. The idea
- * is that of Chromium's Puffin, which no distribution has as a library.
+ * ("heads") stored apart, and compared in that form (base/delta/chunk_matching.h). Unlike
+ * recompressing, converting back ("folding") restores the exact bytes, whichever program wrote the
+ * file. The idea is that of Chromium's Puffin, which no distribution has as a library.
  *
  * Any file can be unfolded: gzip streams are found wherever they are, and other bytes stay as they
  * are. A file is processed in windows. Each window starts at a "place", an encoded position in the

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * build_recipe - what an image is built from (its "recipe"), and the request to build it (a build "order").
+ * build_recipe - what an image is built from (its "recipe"), and the request to build it (a build
+ * "order").
  *
- * The recipe is the Dockerfile, the build context and the options that affect the image. Its digest is recorded with each result, so an unchanged recipe need not be built again. The order adds the image's names, the secrets and the limits.
+ * The recipe is the Dockerfile, the build context and the options that affect the image. Its digest
+ * is recorded with each result, so an unchanged recipe need not be built again. The order adds the
+ * image's names, the secrets and the limits.
  */
 #ifndef WHERRY_BASE_DOCKERFILE_BUILD_RECIPE_H
 #define WHERRY_BASE_DOCKERFILE_BUILD_RECIPE_H

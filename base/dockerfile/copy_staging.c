@@ -217,7 +217,9 @@ static int stage_entries(struct tree *t, int from, int to, const char *prefix, i
                          struct err *err)
 {
     if (depth == DEPTH_MAX)
-        return err_set(err, ERR_TOOBIG, "the directories to copy are nested too deeply (limit %d levels)", DEPTH_MAX);
+        return err_set(err, ERR_TOOBIG,
+                       "the directories to copy are nested too deeply (limit %d levels)",
+                       DEPTH_MAX);
     DIR *dir = open_entries(openat(from, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!dir)
         return err_errno(err, errno, "read ./%.100s", prefix);

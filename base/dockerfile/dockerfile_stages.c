@@ -89,7 +89,8 @@ static int need(struct dockerfile *file, size_t user, const char *name, int64_t 
         if (str_equal(file->inputs[i].name, name))
             return 0;
     if (file->inputs_n == DOCKERFILE_PARTS_MAX)
-        return dockerfile_error(file, line, err, "the Dockerfile refers to too many images (limit %d)",
+        return dockerfile_error(file, line, err,
+                                "the Dockerfile refers to too many images (limit %d)",
                                 DOCKERFILE_PARTS_MAX);
     LIST_ADD(file->inputs) = (struct build_input){.name = str_copy(name), .line = line};
     return 0;

@@ -140,9 +140,9 @@ int fileset_parse(const char *data, size_t len, struct fileset *ret, struct err 
     int64_t offsets[FILESET_PACKS] = {0}, bytes = 0;
     const size_t magic = strlen(FILESET_MAGIC);
     if (len <= magic || memcmp(data, FILESET_MAGIC, magic) != 0)
-        return err_set(
-            err, ERR_CORRUPT,
-            "the list of uploaded files has an unknown format: it is damaged, or from a newer release");
+        return err_set(err, ERR_CORRUPT,
+                       "the list of uploaded files has an unknown format: it is damaged, or from a "
+                       "newer release");
     for (const char *at = data + magic, *end = data + len; at < end;) {
         cleanup_free char *numbers = take_string(&at, end);
         cleanup_free char *path = take_string(&at, end);
@@ -153,7 +153,9 @@ int fileset_parse(const char *data, size_t len, struct fileset *ret, struct err 
         e.content = content;
         bytes += e.size;
         if (!whole || bytes > FILESET_BYTES_MAX || !may_follow(&set, &e))
-            return err_set(err, ERR_CORRUPT, "the list of uploaded files is damaged: entry %zu is invalid", set.n + 1);
+            return err_set(err, ERR_CORRUPT,
+                           "the list of uploaded files is damaged: entry %zu is invalid",
+                           set.n + 1);
         e.offset = offsets[e.pack];
         offsets[e.pack] += e.size;
         e.path = steal(&path);

@@ -20,7 +20,8 @@ struct block_list {
     size_t n;
 };
 
-/* Create a reader (struct file_blocks), which reads one file at a time. Block lists can be compared only if the same reader made them. */
+/* Create a reader (struct file_blocks), which reads one file at a time. Block lists can be compared
+ * only if the same reader made them. */
 struct file_blocks *file_blocks_new(void);
 
 /* Free @blocks. */

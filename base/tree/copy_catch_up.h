@@ -3,7 +3,8 @@
  * copy_catch_up - decide when a live copy of a tree (tree_reader.h) has caught up, so that its
  * writers can be stopped for the last pass.
  *
- * A live copy runs while programs still write to the tree. It works in passes: the first copies everything, and each later pass copies what has changed since the one before. Pure; any thread.
+ * A live copy runs while programs still write to the tree. It works in passes: the first copies
+ * everything, and each later pass copies what has changed since the one before. Pure; any thread.
  */
 #ifndef WHERRY_BASE_TREE_COPY_CATCH_UP_H
 #define WHERRY_BASE_TREE_COPY_CATCH_UP_H

@@ -260,8 +260,10 @@ static int visit(struct tree_reader *r, int dir, const char *name, struct tree_i
     if (S_ISSOCK(st.st_mode))
         return 0;
     if (S_ISDIR(st.st_mode) && r->depth > TREE_LEVELS_MAX)
-        return err_set(err, ERR_TOOBIG, "cannot copy the files: their directories are nested too deeply (limit %d levels)",
-                       TREE_LEVELS_MAX);
+        return err_set(
+            err, ERR_TOOBIG,
+            "cannot copy the files: their directories are nested too deeply (limit %d levels)",
+            TREE_LEVELS_MAX);
     struct known_entry *old = next_known(r);
     old = old && str_equal(old->path, r->path.data) ? old : NULL;
     r->cursor += old != NULL;

@@ -38,7 +38,8 @@ static int check_path(const char *path, struct err *err)
     for (const char *name = path;; name += strcspn(name, "/") + 1) {
         const size_t len = strcspn(name, "/");
         if ((len <= 2 && strspn(name, ".") == len) || len > NAME_MAX || levels++ > TREE_LEVELS_MAX)
-            return err_set(err, ERR_CORRUPT, "invalid path '%.150s' in the data being copied", path);
+            return err_set(err, ERR_CORRUPT, "invalid path '%.150s' in the data being copied",
+                           path);
         if (!name[len])
             return 0;
     }

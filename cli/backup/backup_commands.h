@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * backup_commands - the subcommands of `wherry backup` that set targets (the places for off-site backups), and that start a backup, a verification or a prune by hand.
+ * backup_commands - the subcommands of `wherry backup` that set targets (the places for off-site
+ * backups), and that start a backup, a verification or a prune by hand.
  */
 #ifndef WHERRY_CLI_BACKUP_BACKUP_COMMANDS_H
 #define WHERRY_CLI_BACKUP_BACKUP_COMMANDS_H

@@ -2,7 +2,9 @@
 /*
  * backup_list - print the local and off-site backups for `wherry backup ls`.
  *
- * A target is a place for off-site backups: a restic repository, such as one in an S3 bucket. A job is recurring work for one target, such as backing up one volume. Each successful backup is a snapshot.
+ * A target is a place for off-site backups: a restic repository, such as one in an S3 bucket. A job
+ * is recurring work for one target, such as backing up one volume. Each successful backup is a
+ * snapshot.
  */
 #ifndef WHERRY_CLI_BACKUP_BACKUP_LIST_H
 #define WHERRY_CLI_BACKUP_BACKUP_LIST_H

@@ -6,8 +6,8 @@
 #include "base/text/plural.h"
 #include "base/time/clock.h"
 #include "cli/backup/access_options.h"
-#include "cli/backup/backup_commands.h"
 #include "cli/backup/append_only_prune.h"
+#include "cli/backup/backup_commands.h"
 #include "cli/backup/target_list.h"
 #include "cli/common/cli.h"
 #include "cli/text/progress.h"
@@ -217,8 +217,9 @@ static int wait_for_jobs(struct waiting *w, int64_t timeout_ms, struct err *err)
         if (left < 0 && (!cli_may_retry(left) || now_ms - heard_ms > OUTAGE_MS))
             return err_wrap(err, "stopped waiting, but the backup jobs continue in the cluster");
         if (timeout_ms > 0 && now_ms - begun_ms >= timeout_ms)
-            return err_set(err, ERR_TIMEOUT,
-                           "timed out, but the backup jobs continue in the cluster: see 'wherry backup ls'");
+            return err_set(
+                err, ERR_TIMEOUT,
+                "timed out, but the backup jobs continue in the cluster: see 'wherry backup ls'");
         if (left > 0) {
             heard_ms = now_ms;
             if (!w->cli->quiet)
@@ -318,8 +319,8 @@ static int run_jobs(struct cli *cli, const struct run_options *o,
         struct err cause = *err;
         return err_set_from(
             err, &cause, rv,
-            "%s; to write the cluster's state to a file, run 'wherry cluster backup save ./%s'", cause.msg,
-            cli->command->name);
+            "%s; to write the cluster's state to a file, run 'wherry cluster backup save ./%s'",
+            cause.msg, cli->command->name);
     }
     for (size_t i = 0; i < list.targets_n && rv == 0; i++) {
         request->target = list.targets[i].name;

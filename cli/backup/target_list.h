@@ -2,7 +2,8 @@
 /*
  * target_list - the cluster's backup targets and their jobs, as commands fetch and show them.
  *
- * A target is a place for off-site backups: a restic repository, such as one in an S3 bucket. A job is recurring work for one target, such as backing up one volume.
+ * A target is a place for off-site backups: a restic repository, such as one in an S3 bucket. A job
+ * is recurring work for one target, such as backing up one volume.
  */
 #ifndef WHERRY_CLI_BACKUP_TARGET_LIST_H
 #define WHERRY_CLI_BACKUP_TARGET_LIST_H

@@ -8,7 +8,8 @@
  *     build_source_send(cli, &source, label, err);   only if it has to be built
  *     build_source_release(&source);
  *
- * build->order is the build request for a node. Its recipe holds everything that decides what is in the image (base/dockerfile/build_recipe.h).
+ * build->order is the build request for a node. Its recipe holds everything that decides what is in
+ * the image (base/dockerfile/build_recipe.h).
  */
 #ifndef WHERRY_CLI_BUILDS_BUILD_SOURCE_H
 #define WHERRY_CLI_BUILDS_BUILD_SOURCE_H

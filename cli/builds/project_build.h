@@ -22,7 +22,7 @@ struct build_options {
     bool no_build; /* use the last build, whatever has changed */
     bool pull;     /* ask registries for the base images, even if a node has them */
     bool no_cache; /* do not use the build cache */
-    bool dry_run; /* only report what would be built */
+    bool dry_run;  /* only report what would be built */
     /* The node to build on. If NULL, the cluster chooses one. */
     const char *node;
     /* The commit of a deploy from Git. If set, a warning is printed when an existing image is used

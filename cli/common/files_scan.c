@@ -61,7 +61,8 @@ static int check_limits(const struct files_scan *scan, const struct files_scan_o
     char text[UNITS_TEXT];
     if (scan->bytes <= max && scan->set.n <= FILESET_ENTRIES_MAX)
         return 0;
-    return err_set(err, ERR_TOOBIG, "the local files are too large or too many to upload (limit %s and %d files)",
+    return err_set(err, ERR_TOOBIG,
+                   "the local files are too large or too many to upload (limit %s and %d files)",
                    units_memory(max, text), FILESET_ENTRIES_MAX);
 }
 
@@ -85,8 +86,9 @@ static int take(struct files_scan *scan, const struct files_scan_options *o, con
         readlink(full, link, sizeof(link) - 1) < 0)
         return errno == ENOENT ? 0 : err_errno(err, errno, "read %.150s", full);
     if (str_starts(link, FILES_BARRED_LINK))
-        return err_set(err, ERR_INVALID, "cannot send %.150s: it is a symbolic link that leads out of the Git repository",
-                       full);
+        return err_set(
+            err, ERR_INVALID,
+            "cannot send %.150s: it is a symbolic link that leads out of the Git repository", full);
     size_t before = scan->set.n;
     int rv = folder && choice != FILES_EMPTY ? walk(scan, o, path, depth + 1, err) : 0;
     if (rv < 0 || (choice == FILES_IF_NEEDED && scan->set.n == before))
@@ -101,7 +103,9 @@ static int walk(struct files_scan *scan, const struct files_scan_options *o, con
 {
     cleanup_free char *full = str_printf("%s/%s", scan->folder, path);
     if (depth > FILESET_DEPTH_MAX)
-        return err_set(err, ERR_TOOBIG, "cannot upload the local files: their directories are nested too deeply (limit %d levels)",
+        return err_set(err, ERR_TOOBIG,
+                       "cannot upload the local files: their directories are nested too deeply "
+                       "(limit %d levels)",
                        FILESET_DEPTH_MAX);
     DIR *dir = opendir(full);
     int rv = 0;

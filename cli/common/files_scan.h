@@ -2,9 +2,10 @@
 /*
  * files_scan - read a folder or a file of this machine as a file set (base/fs/fileset.h).
  *
- * A file set lists a tree's files, and is named by one digest. Nothing is copied: files_send.h reads the files again to send the packs (blobs of concatenated
- * file contents) that a node lacks. Links in a folder stay links; sockets, pipes, devices and
- * .DS_Store files are left out, and so are setuid bits.
+ * A file set lists a tree's files, and is named by one digest. Nothing is copied: files_send.h
+ * reads the files again to send the packs (blobs of concatenated file contents) that a node lacks.
+ * Links in a folder stay links; sockets, pipes, devices and .DS_Store files are left out, and so
+ * are setuid bits.
  */
 #ifndef WHERRY_CLI_COMMON_FILES_SCAN_H
 #define WHERRY_CLI_COMMON_FILES_SCAN_H
@@ -34,7 +35,8 @@ struct files_scan_options {
 };
 
 /* A scan fails if it would include a symbolic link whose target begins with this prefix.
- * cli/git/git_prepare_checkout.c gives such a target to the links of a Git checkout that must not be used. */
+ * cli/git/git_prepare_checkout.c gives such a target to the links of a Git checkout that must not
+ * be used. */
 #define FILES_BARRED_LINK "/wherry-barred-link-"
 
 /* Indexes into files_scan.blobs. The packs follow each other from FILES_BLOB_PACKS on. */

@@ -9,9 +9,9 @@
 struct compose_project;
 struct files_scan;
 
-/* If @scan contains a Git LFS pointer file, add a finding (a problem that the deploy reports) of severity DEPLOY_DANGEROUS to @project and
- * return its message, which the caller shows. Otherwise return NULL. @what names the scanned path
- * in the message, such as "./www". */
+/* If @scan contains a Git LFS pointer file, add a finding (a problem that the deploy reports) of
+ * severity DEPLOY_DANGEROUS to @project and return its message, which the caller shows. Otherwise
+ * return NULL. @what names the scanned path in the message, such as "./www". */
 const char *placeholder_files_report_lfs(struct compose_project *project,
                                          const struct files_scan *scan, const char *what);
 

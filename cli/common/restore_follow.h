@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restore_follow - the options and progress output shared by the commands that restore volumes or stacks from off-site backups.
+ * restore_follow - the options and progress output shared by the commands that restore volumes or
+ * stacks from off-site backups.
  *
- * The cluster handles the move of a volume to another node as a kind of restore, so the command that moves volumes uses these functions too.
+ * The cluster handles the move of a volume to another node as a kind of restore, so the command
+ * that moves volumes uses these functions too.
  */
 #ifndef WHERRY_CLI_COMMON_RESTORE_FOLLOW_H
 #define WHERRY_CLI_COMMON_RESTORE_FOLLOW_H

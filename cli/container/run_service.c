@@ -47,7 +47,9 @@ bool run_service_is_meant(struct cli *cli, const char *word)
     bool is_own = is_called(str_or_empty(image), word) && !strchr(str_or_empty(image), '/');
     if (!is_own && !image_exists(cli, word))
         return true;
-    cli_warn("running the image %s, not the Compose service of that name; add --service to run the service %s.%s", word, stack, word);
+    cli_warn("running the image %s, not the Compose service of that name; add --service to run the "
+             "service %s.%s",
+             word, stack, word);
     return false;
 }
 

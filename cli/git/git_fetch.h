@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * git_fetch - run git to list a repository's refs, or to check out a commit. Both functions are
- * callbacks for git_sandbox_run(). @order is the daemon's request (cluster/api/git_job.h): the repository, its credentials and what to fetch. On failure the functions put a message into answer->outcome.error.
+ * callbacks for git_sandbox_run(). @order is the daemon's request (cluster/api/git_job.h): the
+ * repository, its credentials and what to fetch. On failure the functions put a message into
+ * answer->outcome.error.
  */
 #ifndef WHERRY_CLI_GIT_GIT_FETCH_H
 #define WHERRY_CLI_GIT_GIT_FETCH_H

@@ -22,8 +22,9 @@
 /* A callback that runs git for the request @order, and stores the result in @answer. */
 typedef void (*git_stage_cb)(const struct git_order *order, struct git_answer *answer);
 
-/* Enter the sandbox for the request @order, run the callback @stage in a child, and read its answer into the zeroed *@ret.
- * This process is still root afterwards, and nothing else runs in the sandbox. */
+/* Enter the sandbox for the request @order, run the callback @stage in a child, and read its answer
+ * into the zeroed *@ret. This process is still root afterwards, and nothing else runs in the
+ * sandbox. */
 int git_sandbox_run(const struct git_order *order, git_stage_cb stage, struct git_answer *ret,
                     struct err *err);
 

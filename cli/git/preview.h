@@ -28,10 +28,11 @@ void preview_set_variables(const struct git_settings *settings);
 void preview_warn_of_variables(const struct git_settings *settings,
                                const struct compose_project *project);
 
-/* Rewrite @project into a preview. A site is a host name under which the ingress serves the project. The site with the shortest host name moves to @host, and each
- * other site to "LABEL--@host", where LABEL is the first DNS label of its old name. Volumes,
- * networks, configs, secrets and built images get names that are unique to the preview. Published
- * ports, fixed addresses and backups are dropped. Jobs keep their schedules only if
+/* Rewrite @project into a preview. A site is a host name under which the ingress serves the
+ * project. The site with the shortest host name moves to @host, and each other site to
+ * "LABEL--@host", where LABEL is the first DNS label of its old name. Volumes, networks, configs,
+ * secrets and built images get names that are unique to the preview. Published ports, fixed
+ * addresses and backups are dropped. Jobs keep their schedules only if
  * @with_schedules. The preview's tasks get the lowest priority when memory or CPU time is short. */
 void preview_rewrite(struct compose_project *project, const char *host, bool with_schedules);
 

@@ -33,11 +33,11 @@ enum import_kind {
 /* One object that the import copies or creates. */
 struct import_item {
     enum import_kind kind;
-    char *name;   /* the name that the object gets in the cluster */
-    char *source; /* a volume's directory, or an image's id (empty if the image is pulled) */
+    char *name;         /* the name that the object gets in the cluster */
+    char *source;       /* a volume's directory, or an image's id (empty if the image is pulled) */
     int64_t size_bytes; /* the size of a volume, image, config or secret */
-    int64_t away_ms; /* the estimated downtime of a service, or the time to copy a volume */
-    bool replaces;   /* the import would overwrite the cluster's volume of the same name */
+    int64_t away_ms;    /* the estimated downtime of a service, or the time to copy a volume */
+    bool replaces;      /* the import would overwrite the cluster's volume of the same name */
 } RECORD(import_item);
 
 struct import_plan {

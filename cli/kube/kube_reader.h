@@ -16,7 +16,9 @@
  * A pass reports errors to k->errs and continues, so that one run shows all mistakes. A "node" here
  * is a YAML node. Every getter accepts a NULL node, and treats a null field as missing. Getters
  * mark the fields that they return as read, for kube_report_unread(). All nodes and strings belong
- * to the struct kube. Each node records its file, line, object and path, which are added to messages automatically. A field or parameter called @at is the node that a message points to. "The input" is all manifests that are translated together.
+ * to the struct kube. Each node records its file, line, object and path, which are added to
+ * messages automatically. A field or parameter called @at is the node that a message points to.
+ * "The input" is all manifests that are translated together.
  */
 #ifndef WHERRY_CLI_KUBE_KUBE_READER_H
 #define WHERRY_CLI_KUBE_KUBE_READER_H
@@ -79,11 +81,11 @@ struct kube {
     struct compose_tree_file *files; /* the config and secret files that the document refers to */
     size_t files_n;
     /* Private: */
-    size_t values_n;     /* the keys and values read so far, limited by KUBE_VALUES_MAX */
-    size_t bytes;        /* the total size of their text */
-    size_t inline_bytes; /* the size of the configs written inline in the Compose document */
+    size_t values_n;         /* the keys and values read so far, limited by KUBE_VALUES_MAX */
+    size_t bytes;            /* the total size of their text */
+    size_t inline_bytes;     /* the size of the configs written inline in the Compose document */
     struct kube_node *nodes; /* a linked list of all YAML nodes, used to free them */
-    void **owned; /* the memory given to kube_own() */
+    void **owned;            /* the memory given to kube_own() */
     size_t owned_n;
     const char **no_effect; /* the names for the warning about fields and kinds without effect */
     size_t no_effect_n;

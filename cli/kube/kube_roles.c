@@ -66,7 +66,8 @@ static void judge_binding(struct kube *k, const struct kube_pod *pod,
     const char *right = role ? first_right(k, role) : NULL;
     if (right)
         kube_error(k, role->root,
-                   "lets %s %.64s %s, so that workload needs the Kubernetes API, which Wherry does not have; if it can run without the API, use --skip %s",
+                   "lets %s %.64s %s, so that workload needs the Kubernetes API, which Wherry does "
+                   "not have; if it can run without the API, use --skip %s",
                    pod->object->kind, pod->object->name, right, role->kind);
     else if (!role && str_equal(kind, "ClusterRole") && !strstr(name, "psp") &&
              !strstr(name, ":scc:"))

@@ -3,7 +3,8 @@
  * binaries - collect the packages and archives of Wherry to install, and upload to each machine the
  * one for its architecture and distribution.
  *
- * "Programs" in the names below means these binaries, and an offer is one package or archive. To stage it is to upload it without installing it.
+ * "Programs" in the names below means these binaries, and an offer is one package or archive. To
+ * stage it is to upload it without installing it.
  *
  * Call binaries_gather() or binaries_open(), then binaries_stage() for each machine, and
  * binaries_clean() at the end.
@@ -18,7 +19,7 @@ enum {
 };
 
 struct programs_options {
-    const char *from; /* a file, a directory or a URL; NULL: the binaries of this release */
+    const char *from;   /* a file, a directory or a URL; NULL: the binaries of this release */
     const char *sha256; /* the expected checksum of the file @from, or NULL */
 };
 

@@ -326,7 +326,8 @@ int cluster_access_check_member(struct machine *m, void *arg, struct err *err)
         node->id == strtoll(m->facts.id, NULL, 10))
         return 0;
     return err_set(err, ERR_CONFLICT,
-                   "the machine that ssh reached is not node %s; run 'wherry machine add HOST' with that node's "
+                   "the machine that ssh reached is not node %s; run 'wherry machine add HOST' "
+                   "with that node's "
                    "current address",
                    m->name);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * install_and_join - turn machines that ssh has connected to into nodes: check, install, start and join them. The names below call this "enrolling". Call enroll_admit(), and then enroll().
+ * install_and_join - turn machines that ssh has connected to into nodes: check, install, start and
+ * join them. The names below call this "enrolling". Call enroll_admit(), and then enroll().
  *
  * Each step first checks the machine's state, so an interrupted command can simply be run again.
  */

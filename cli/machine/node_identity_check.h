@@ -2,8 +2,9 @@
 /*
  * node_identity_check - distinguish a real node from a machine that only has its name.
  *
- * Such a machine is an "impostor", and there are two kinds. A cloned disk has the name, ID and keys of a node that runs elsewhere. The disk of a removed node
- * has a name that a new node may have taken since. Main thread.
+ * Such a machine is an "impostor", and there are two kinds. A cloned disk has the name, ID and keys
+ * of a node that runs elsewhere. The disk of a removed node has a name that a new node may have
+ * taken since. Main thread.
  */
 #ifndef WHERRY_CLI_MACHINE_NODE_IDENTITY_CHECK_H
 #define WHERRY_CLI_MACHINE_NODE_IDENTITY_CHECK_H

@@ -73,13 +73,13 @@ struct machine_result {
 
 struct machine {
     struct fleet *fleet;
-    char *host;    /* [USER@]HOST[:PORT] */
-    char *name;    /* NULL until it is known */
-    char *control; /* the control socket of its shared ssh connection */
+    char *host;           /* [USER@]HOST[:PORT] */
+    char *name;           /* NULL until it is known */
+    char *control;        /* the control socket of its shared ssh connection */
     bool connected, sudo; /* @sudo: the ssh user is not root, so commands run through sudo */
-    char *password;   /* for sudo, or NULL */
-    char *unlock_key; /* the key to unlock the node after a restart, or NULL */
-    char *address;    /* the machine's address on the ssh connection */
+    char *password;       /* for sudo, or NULL */
+    char *unlock_key;     /* the key to unlock the node after a restart, or NULL */
+    char *address;        /* the machine's address on the ssh connection */
     struct machine_facts facts;
     const struct machine_spec *spec; /* its settings from cluster.yaml or options, or NULL */
     char *options;                   /* the options that its daemon will be started with */
@@ -94,7 +94,7 @@ struct machine {
 struct fleet {
     struct cli *cli;
     struct fleet_options options;
-    char seconds[24]; /* the timeout, for scripts */
+    char seconds[24];       /* the timeout, for scripts */
     struct scratch scratch; /* a temporary directory, which has the ssh control sockets */
     struct machine *machines[FLEET_MAX];
     size_t n;

@@ -68,7 +68,8 @@ static int identify(struct machine *m, void *arg, struct err *err)
     const struct node_info *node = impostor_claimed_node(m, a);
     if (m->name && impostor == IMPOSTOR_COPY)
         return err_set(err, ERR_CONFLICT,
-                       "the machine that ssh reached is a copy of node %s (a cloned disk), and the real node is up elsewhere; run 'wherry "
+                       "the machine that ssh reached is a copy of node %s (a cloned disk), and the "
+                       "real node is up elsewhere; run 'wherry "
                        "machine add HOST' with that node's current address",
                        m->name);
     if (m->name || !node)

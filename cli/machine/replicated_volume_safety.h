@@ -3,7 +3,8 @@
  * replicated_volume_safety - check that restarting or removing a machine does not endanger a
  * replicated volume.
  *
- * A replicated volume has a primary copy on one node and a second copy on another. "Copy" in the names below means one of these two, and @list is the result of copy_safety_list(). Main thread.
+ * A replicated volume has a primary copy on one node and a second copy on another. "Copy" in the
+ * names below means one of these two, and @list is the result of copy_safety_list(). Main thread.
  */
 #ifndef WHERRY_CLI_MACHINE_REPLICATED_VOLUME_SAFETY_H
 #define WHERRY_CLI_MACHINE_REPLICATED_VOLUME_SAFETY_H

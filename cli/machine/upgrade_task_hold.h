@@ -14,7 +14,9 @@
  * task_hold_end(). Main thread.
  *
  * Call task_hold_begin() first and task_hold_end() last. In between, put task_hold_node() and
- * task_hold_release_node() around the restart of each node. task_hold_pause() and task_hold_unpause() are for a reboot: they pause the restarting node itself, not the others, so that it gets no new tasks while it is drained.
+ * task_hold_release_node() around the restart of each node. task_hold_pause() and
+ * task_hold_unpause() are for a reboot: they pause the restarting node itself, not the others, so
+ * that it gets no new tasks while it is drained.
  */
 #ifndef WHERRY_CLI_MACHINE_UPGRADE_TASK_HOLD_H
 #define WHERRY_CLI_MACHINE_UPGRADE_TASK_HOLD_H

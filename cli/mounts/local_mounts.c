@@ -139,7 +139,8 @@ static void spread(struct local_mounts *b, const struct source *s)
             files_spread(b->cli, &s->scan, b->look.members[i], &why) == 0)
             return;
     if (b->look.members_all > 1)
-        cli_warn("only node %s has the files of %s for now, because the upload to a second node failed: %s",
+        cli_warn("only node %s has the files of %s for now, because the upload to a second node "
+                 "failed: %s",
                  b->look.node, s->name, why.msg);
 }
 

@@ -2,7 +2,10 @@
 /*
  * local_mounts - upload the local files and directories that the services of a Compose file mount.
  *
- * The containers may run on other machines, so a mount such as "./html:/srv" cannot simply be a bind mount. The Compose reader gives such mounts the kind MOUNT_FILES, and leaves the digest of their content empty. Here each path is classified (local_mounts_classify.c) as a copy that every node of the service gets, as a volume, or as a bind mount. It is then compared with what the
+ * The containers may run on other machines, so a mount such as "./html:/srv" cannot simply be a
+ * bind mount. The Compose reader gives such mounts the kind MOUNT_FILES, and leaves the digest of
+ * their content empty. Here each path is classified (local_mounts_classify.c) as a copy that every
+ * node of the service gets, as a volume, or as a bind mount. It is then compared with what the
  * cluster has (local_mounts_compare.c) and uploaded. The project's mounts are then rewritten to
  * match (local_mounts_rewrite.c).
  *

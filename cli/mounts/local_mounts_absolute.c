@@ -6,8 +6,8 @@
  *     a path that Docker Compose would create          becomes a volume on the called node, or else
  *                                                      is created on the node that runs the task
  *
- * A mount in Compose's long syntax can only become a volume. A volume keeps all tasks with the data,
- * whereas a mount that creates its source gives a task on another node an empty directory.
+ * A mount in Compose's long syntax can only become a volume. A volume keeps all tasks with the
+ * data, whereas a mount that creates its source gives a task on another node an empty directory.
  *
  * A path that any node has, or that is deployed as a bind mount, stays a bind mount.
  */

@@ -61,9 +61,9 @@ struct source {
     /* For FATE_MACHINE, the node on which another service writes to the path, or NULL. */
     const char *live_node;
     struct files_scan scan; /* its files; the digest is empty if there is nothing to upload */
-    int64_t sent_bytes; /* the bytes that were uploaded, or would be in a dry run */
-    int64_t updated; /* the number of files that the upload changes in its volume */
-    bool changed;    /* the services that mount it must be updated */
+    int64_t sent_bytes;     /* the bytes that were uploaded, or would be in a dry run */
+    int64_t updated;        /* the number of files that the upload changes in its volume */
+    bool changed;           /* the services that mount it must be updated */
 };
 
 struct local_mounts {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* volume path: the host paths that services mount, and their homes. A path's home is the node where a task may have written to it. */
+/* volume path: the host paths that services mount, and their homes. A path's home is the node where
+ * a task may have written to it. */
 #include "base/base.h"
 #include "base/fs/fileset.h"
 #include "cli/common/cli.h"

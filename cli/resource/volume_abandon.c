@@ -310,7 +310,9 @@ static int abandon_file(const struct abandoning *a, const char *name, struct err
         file = str_equal(list.paths[i].path, name) ? &list.paths[i] : file;
     if (!file || file->homes_n == 0)
         return err_set(err, ERR_NOTFOUND,
-                       "nothing to abandon: %.150s is not a mounted project file that a container has changed (see 'wherry volume path ls')", name);
+                       "nothing to abandon: %.150s is not a mounted project file that a container "
+                       "has changed (see 'wherry volume path ls')",
+                       name);
     bool is_lost = a->options->force || find_lost_home(a, file);
     for (size_t i = 0; i < file->services_n && !is_lost; i++)
         is_lost = misses_changes(a, file, file->services[i]);

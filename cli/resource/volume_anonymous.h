@@ -2,7 +2,9 @@
 /*
  * volume_anonymous - the subcommands of `wherry volume` for the anonymous volumes of services.
  *
- * A slot is one replica's position in a service; it stays when its task is replaced. Anonymous volumes belong to a slot (store/storage/slot_data.h), which is why the functions are called volume_slots_*.
+ * A slot is one replica's position in a service; it stays when its task is replaced. Anonymous
+ * volumes belong to a slot (store/storage/slot_data.h), which is why the functions are called
+ * volume_slots_*.
  */
 #ifndef WHERRY_CLI_RESOURCE_VOLUME_ANONYMOUS_H
 #define WHERRY_CLI_RESOURCE_VOLUME_ANONYMOUS_H

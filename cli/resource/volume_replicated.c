@@ -126,7 +126,8 @@ static int run_promote(struct cli *cli, const void *options, int words_n, char *
     cleanup_free char *data = describe_data(reply.written_ms);
     if (!reply.done)
         return err_set(err, ERR_CONFLICT,
-                       "the copy on %.40s was not promoted, because volume %.60s would keep only %s; add --accept-loss to give up any later writes",
+                       "the copy on %.40s was not promoted, because volume %.60s would keep only "
+                       "%s; add --accept-loss to give up any later writes",
                        words[1], words[0], data);
     printf("Volume %s is now on %s, with %s.\n"
            "If another node returns with a copy, that is kept there as %s.old-NUMBER.\n",

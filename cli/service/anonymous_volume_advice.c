@@ -226,8 +226,9 @@ static void advise(struct cli *cli, const struct deploy_request *request, const 
     if (spec->update.order != ORDER_START_FIRST)
         return;
     if (is_news && text.len > 0)
-        cli_warn("%s stops its old task before starting the new one in an update (stop-first), because two tasks must not write to %s at once", title,
-                 text.data);
+        cli_warn("%s stops its old task before starting the new one in an update (stop-first), "
+                 "because two tasks must not write to %s at once",
+                 title, text.data);
     else if (text.len == 0 && spec_writes_storage(spec))
         cli_warn("%s has 'order: start-first' and writable storage, so its old and new task both "
                  "write to it during an update; remove 'order' unless the program allows that",

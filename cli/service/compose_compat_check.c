@@ -43,18 +43,21 @@ static int check_service(struct cli *cli, const char *title, const struct spec *
             continue;
         cleanup_free char *place = str_printf("%s%s%s", m->source, *subpath ? "/" : "", subpath);
         if (has_mount(&deployed.spec, m))
-            return err_set(err, ERR_INVALID,
-                           "%.50s would lose access to its data, because COMPOSE_PROJECT_NAME is "
-                           "now the stack name; to keep the data, mount '%.80s' without using that variable",
-                           title, place);
+            return err_set(
+                err, ERR_INVALID,
+                "%.50s would lose access to its data, because COMPOSE_PROJECT_NAME is "
+                "now the stack name; to keep the data, mount '%.80s' without using that variable",
+                title, place);
         if (rv == ERR_NOTFOUND)
-            cli_warn("%s may not find its data: if it ran under Wherry 0.8.0, which did not set COMPOSE_PROJECT_NAME, the data is in '%s'; mount that location to use it",
+            cli_warn("%s may not find its data: if it ran under Wherry 0.8.0, which did not set "
+                     "COMPOSE_PROJECT_NAME, the data is in '%s'; mount that location to use it",
                      title, place);
     }
     for (size_t i = 0; i < former->environment_n; i++) {
         const char *pair = former->environment[i];
         if (!has_variable(now, pair) && has_variable(&deployed.spec, pair))
-            cli_warn("%s: environment variable %.*s will change, because COMPOSE_PROJECT_NAME is now the stack name",
+            cli_warn("%s: environment variable %.*s will change, because COMPOSE_PROJECT_NAME is "
+                     "now the stack name",
                      title, (int)strcspn(pair, "="), pair);
     }
     return 0;
@@ -94,8 +97,10 @@ static int keep_command(struct cli *cli, const char *stack, struct compose_servi
         restore_rest(&s->spec.entrypoint, &s->spec.entrypoint_n, s->entrypoint_rest,
                      s->entrypoint_rest_n, deployed.spec.entrypoint, deployed.spec.entrypoint_n);
     if (kept)
-        cli_warn("%s still gets the shell operator (such as &&) in its command, and the words after it, as plain arguments, because it is deployed that way; quote the operator or remove it",
-                 request.name);
+        cli_warn(
+            "%s still gets the shell operator (such as &&) in its command, and the words after it, "
+            "as plain arguments, because it is deployed that way; quote the operator or remove it",
+            request.name);
     return 0;
 }
 

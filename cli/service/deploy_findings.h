@@ -3,7 +3,9 @@
  * deploy_findings - show what the checks of a deploy or rollback have found, and decide whether to
  * go on.
  *
- * A "finding" is a structured warning. It is "dangerous" if a running service would lose something, such as its data (cluster/api/api_deploy.h). A person at a terminal is asked to confirm dangerous findings. A script gets warnings, or with
+ * A "finding" is a structured warning. It is "dangerous" if a running service would lose something,
+ * such as its data (cluster/api/api_deploy.h). A person at a terminal is asked to confirm dangerous
+ * findings. A script gets warnings, or with
  * --strict a refusal. The daemon runs the checks (node/api/deploy/deploy_checks.h).
  *
  * Call deployer_of(), then deploy_findings_prepare() before sending the request, and
@@ -47,7 +49,8 @@ int deploy_findings_judge(const struct plan_reply *plan, size_t shown, enum depl
 /* True if @text is the message of a dangerous finding of @plan. */
 bool deploy_findings_has(const struct plan_reply *plan, const char *text);
 
-/* True if the warning @text repeats a "data" item of @plan, that is, a line of the plan that reports a change of storage. */
+/* True if the warning @text repeats a "data" item of @plan, that is, a line of the plan that
+ * reports a change of storage. */
 bool deploy_findings_is_item(const struct plan_reply *plan, const char *text);
 
 /* Add an item to @plan for each of its dangerous findings, unless a "data" item already has the

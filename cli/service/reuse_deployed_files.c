@@ -64,10 +64,10 @@ static int check_builds(const struct compose_project *edited, const struct compo
             known = record_equal(&compose_build_type, &build, &old);
         }
         if (!known)
-            return err_set(
-                err, ERR_UNSUPPORTED,
-                "the build settings of %.63s are new or changed, but the web UI cannot build images",
-                edited->services[edited->builds[i].service].name);
+            return err_set(err, ERR_UNSUPPORTED,
+                           "the build settings of %.63s are new or changed, but the web UI cannot "
+                           "build images",
+                           edited->services[edited->builds[i].service].name);
     }
     return 0;
 }
@@ -91,10 +91,10 @@ static int keep_image(const struct versions *v, const struct compose_project *ed
             built = &deployed->services[i].spec;
     /* A build with image: is skipped if that image exists, and then nothing was built. */
     if (!built && build && !(build->named && str_equal(v->deployed->image, spec->image)))
-        return err_set(
-            err, ERR_UNSUPPORTED,
-            "%.63s needs an image that no deployed service runs, but the web UI cannot build images",
-            v->name);
+        return err_set(err, ERR_UNSUPPORTED,
+                       "%.63s needs an image that no deployed service runs, but the web UI cannot "
+                       "build images",
+                       v->name);
     if (!built)
         return 0;
     free(spec->image_digest);
@@ -163,8 +163,8 @@ static int keep_mount(const struct versions *v, size_t index, const char *direct
             return 0;
         return err_set(
             err, ERR_UNSUPPORTED,
-            "the web UI cannot upload files for %.63s, whose mount of %.80s is new or changed", v->name,
-            m->source);
+            "the web UI cannot upload files for %.63s, whose mount of %.80s is new or changed",
+            v->name, m->source);
     }
     const bool relative = m->kind == MOUNT_FILES;
     record_release(&mount_spec_type, m);

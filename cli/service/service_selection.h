@@ -21,8 +21,9 @@ struct plan_reply;
 /* True if the file of @project has @service, but this deploy leaves it out. */
 bool selection_skips(const struct compose_project *project, const char *service);
 
-/* Reduce project->skipped to the skipped services that are deployed in the cluster, which are the ones that --prune must keep. The list is kept minimal because older nodes refuse a request that names any service to
- * keep. Fails if the cluster cannot be asked. */
+/* Reduce project->skipped to the skipped services that are deployed in the cluster, which are the
+ * ones that --prune must keep. The list is kept minimal because older nodes refuse a request that
+ * names any service to keep. Fails if the cluster cannot be asked. */
 int selection_find_deployed(struct cli *cli, struct compose_project *project, struct err *err);
 
 /* The services that selection_drop_sidecars() keeps from being pruned. */
@@ -35,9 +36,11 @@ struct selection_spared {
 void selection_spared_release(struct selection_spared *spared);
 #define cleanup_spared __attribute__((cleanup(selection_spared_release)))
 
-/* Make @request remove each deployed sidecar that is no longer in the file, if the sidecar's main service is being deployed. (A sidecar is a service whose tasks run beside those of its main service.) @request must not prune yet. If there is such a sidecar, this turns
- * pruning on and lists all other services that the deploy leaves out as services to keep. @request
- * borrows that list from @spared, which the caller zeroes first. */
+/* Make @request remove each deployed sidecar that is no longer in the file, if the sidecar's main
+ * service is being deployed. (A sidecar is a service whose tasks run beside those of its main
+ * service.) @request must not prune yet. If there is such a sidecar, this turns pruning on and
+ * lists all other services that the deploy leaves out as services to keep. @request borrows that
+ * list from @spared, which the caller zeroes first. */
 void selection_drop_sidecars(struct cli *cli, const struct compose_project *project,
                              struct deploy_request *request, struct selection_spared *spared);
 

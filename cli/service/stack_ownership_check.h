@@ -2,7 +2,8 @@
 /*
  * stack_ownership_check - check early that a project may deploy to the stack of its name.
  *
- * A project is a directory with a Compose file. A stack belongs to the project that deployed it. To deploy is to "claim" the stack, hence the names of the functions.
+ * A project is a directory with a Compose file. A stack belongs to the project that deployed it. To
+ * deploy is to "claim" the stack, hence the names of the functions.
  */
 #ifndef WHERRY_CLI_SERVICE_STACK_OWNERSHIP_CHECK_H
 #define WHERRY_CLI_SERVICE_STACK_OWNERSHIP_CHECK_H

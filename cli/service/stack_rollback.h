@@ -14,7 +14,8 @@
 
 struct err;
 
-/* Whether the rollback takes a service back to the same earlier deploy as the rest of its stack, or why not. */
+/* Whether the rollback takes a service back to the same earlier deploy as the rest of its stack, or
+ * why not. */
 enum rollback_fit {
     ROLLBACK_FITS,         /* the service ends up at the same deploy */
     ROLLBACK_ADDED_LATER,  /* the service was created, or re-created, after that deploy */

@@ -2,7 +2,8 @@
 /*
  * wait_with_sidecars - include a service's sidecars when a command waits for its rollout.
  *
- * A sidecar is a helper service whose tasks run beside those of a main service, and share their network namespace.
+ * A sidecar is a helper service whose tasks run beside those of a main service, and share their
+ * network namespace.
  */
 #ifndef WHERRY_CLI_SERVICE_WAIT_WITH_SIDECARS_H
 #define WHERRY_CLI_SERVICE_WAIT_WITH_SIDECARS_H

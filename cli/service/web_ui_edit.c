@@ -165,7 +165,8 @@ static int check_all_used(const struct stored_update *u, const struct stored_pro
 {
     const struct pasted_request *r = &u->order->request;
     if (used->too_large)
-        return err_set(err, ERR_TOOBIG, "the edited project's files are too large to store (limit %d KiB in total)",
+        return err_set(err, ERR_TOOBIG,
+                       "the edited project's files are too large to store (limit %d KiB in total)",
                        STORED_PROJECT_MAX >> 10);
     for (size_t i = 0; i < r->files_n; i++) {
         cleanup_free char *path = path_of(u, str_or_empty(r->files[i].name));

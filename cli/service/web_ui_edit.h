@@ -3,7 +3,8 @@
  * web_ui_edit - apply an edit from the web UI to a project that the command line deployed.
  *
  * This code runs in `wherry pasted` (cli/web_ui_deploy.c), a child process of the daemon that is
- * confined to an empty root directory. A struct stored_update is one such edit in progress, and the "order" is the daemon's request to the child (cluster/api/api_ui.h). The steps are:
+ * confined to an empty root directory. A struct stored_update is one such edit in progress, and the
+ * "order" is the daemon's request to the child (cluster/api/api_ui.h). The steps are:
  *
  *     stored_update_new()    put the stored files (stored_project.h) at their old paths
  *     stored_update_load()   check that the stored files still produce the deployed project,

@@ -64,7 +64,9 @@ static size_t length_of(struct blueprint *b, const char *argument, size_t fallba
 {
     const long len = strtol(argument, NULL, 10);
     if (len > (long)max)
-        template_fail(b->app, ERR_TOOBIG, "it asks for a password or other random value that is too long (limit %zu)", max);
+        template_fail(b->app, ERR_TOOBIG,
+                      "it asks for a password or other random value that is too long (limit %zu)",
+                      max);
     return len > 0 && len <= (long)max ? (size_t)len : fallback;
 }
 

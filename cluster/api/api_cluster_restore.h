@@ -17,7 +17,7 @@
 
 struct cluster_restore_request {
     struct offsite_access access; /* where the backups are, and the keys to read them */
-    int64_t at_ms;  /* use the newest backups up to this time; 0: no limit */
+    int64_t at_ms;                /* use the newest backups up to this time; 0: no limit */
     char *snapshot; /* an ID prefix of the backup of the cluster's state; "": choose by @at_ms */
     char *cluster; /* a prefix of the old cluster's UUID; "": the cluster that was backed up last */
     /* The names of all new nodes, except witnesses (nodes that only vote). Empty if the names are

@@ -15,7 +15,8 @@
  *     volume.replace         volume_replace_request -> restore_list_reply
  *     volume.operations      empty -> restore_list_reply
  *
- * An "operation" is a restore, a move to another node, or a conversion to or from a volume with two copies. A struct restore_info describes any of them. A backup "target" is a restic repository.
+ * An "operation" is a restore, a move to another node, or a conversion to or from a volume with two
+ * copies. A struct restore_info describes any of them. A backup "target" is a restic repository.
  */
 #ifndef WHERRY_CLUSTER_API_API_OFFSITE_RESTORE_H
 #define WHERRY_CLUSTER_API_API_OFFSITE_RESTORE_H

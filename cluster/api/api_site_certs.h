@@ -3,7 +3,9 @@
  * api_site_certs - the API methods for sites' certificates, their issuer, and floating IP
  * addresses. Included by api.h.
  *
- * A "site" is a host name that the cluster serves over HTTP or HTTPS. The "issuer" is the cluster's setting for where their certificates come from. A floating address is held by one node at a time, and moves to another node if that one fails.
+ * A "site" is a host name that the cluster serves over HTTP or HTTPS. The "issuer" is the cluster's
+ * setting for where their certificates come from. A floating address is held by one node at a time,
+ * and moves to another node if that one fails.
  *
  * The methods, as request -> reply:
  *

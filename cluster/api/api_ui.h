@@ -11,7 +11,8 @@
  *     compose.start     pasted_request -> job_reply
  *     compose.progress  pasted_progress_request -> pasted_progress
  *
- * The page.* methods are about the web UI itself. The pasted_* records are about Compose files that a user pastes, uploads or edits there. A "job" is one plan or deploy of such files.
+ * The page.* methods are about the web UI itself. The pasted_* records are about Compose files that
+ * a user pastes, uploads or edits there. A "job" is one plan or deploy of such files.
  */
 #ifndef WHERRY_CLUSTER_API_API_UI_H
 #define WHERRY_CLUSTER_API_API_UI_H

@@ -6,9 +6,10 @@
  *
  *     deadline_ms = now_ms + TIMEOUT_MS + bus_link(bus, id).slack_ms;
  *
- * The numbers come from the TCP connection that carries control messages to the node, and change only when something arrives on it. So
- * they cost no timer, and the silence of a dead node does not lengthen the wait for it. The numbers
- * are kept after the connection closes. link_meter.h says how they are measured. Loop thread.
+ * The numbers come from the TCP connection that carries control messages to the node, and change
+ * only when something arrives on it. So they cost no timer, and the silence of a dead node does not
+ * lengthen the wait for it. The numbers are kept after the connection closes. link_meter.h says how
+ * they are measured. Loop thread.
  */
 #ifndef WHERRY_CLUSTER_BUS_LINK_LATENCY_H
 #define WHERRY_CLUSTER_BUS_LINK_LATENCY_H

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "cluster/pki/seal.h"
-#include "node/common/run_with_secret_input.h"
 #include "node/common/daemon.h"
+#include "node/common/run_with_secret_input.h"
 
 #include <strings.h>
 
@@ -76,7 +76,9 @@ static int read_answer(const struct buf *out, struct http_client_response *ret, 
     size_t body_len = strtoul(at, &at, 10);
     size_t left = out->len - (size_t)(at - out->data);
     if (headers_len >= left || body_len >= left - headers_len)
-        return err_set(err, ERR_UNKNOWN, "wherry-image, the helper program that sends the request, returned an incomplete result");
+        return err_set(err, ERR_UNKNOWN,
+                       "wherry-image, the helper program that sends the request, returned an "
+                       "incomplete result");
     *ret = (struct http_client_response){.status = (int)status};
     buf_append(&ret->headers, at + 1, headers_len);
     buf_append(&ret->body, at + 1 + headers_len, body_len);

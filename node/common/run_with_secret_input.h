@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * run_with_secret_input - run a program whose input is secret, with a time limit and a way to cancel it.
+ * run_with_secret_input - run a program whose input is secret, with a time limit and a way to
+ * cancel it.
  *
  * The program reads the input from an in-memory file at descriptor 3, so the input appears in no
  * argument, environment variable or directory. This blocks, so call it on a worker thread (job.h).
@@ -19,7 +20,9 @@ enum {
 };
 
 /* Run @argv, append its stdout to @out and its stderr to @errors (which may be the same buffer),
- * and return its exit status, or 128 plus the signal's number if a signal ended it. The program and its children are killed when the time @timeout_ms is over (ERR_TIMEOUT), or once *@cancel is true (ERR_CANCELED). @cancel may be NULL. */
+ * and return its exit status, or 128 plus the signal's number if a signal ended it. The program and
+ * its children are killed when the time @timeout_ms is over (ERR_TIMEOUT), or once *@cancel is true
+ * (ERR_CANCELED). @cancel may be NULL. */
 int child_run(const char *const *argv, const char *input, int64_t timeout_ms,
               const atomic_bool *cancel, struct buf *out, struct buf *errors, struct err *err);
 

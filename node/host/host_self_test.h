@@ -4,9 +4,9 @@
  * container with a network, a volume and limits. Then it tries each optional program that is
  * installed.
  *
- * The function names call the test a "trial". It runs in a child process with mount and network namespaces of its own, so a daemon on the
- * same machine is not disturbed. Blocking; the calling process must be root and have a single
- * thread.
+ * The function names call the test a "trial". It runs in a child process with mount and network
+ * namespaces of its own, so a daemon on the same machine is not disturbed. Blocking; the calling
+ * process must be root and have a single thread.
  */
 #ifndef WHERRY_NODE_HOST_HOST_SELF_TEST_H
 #define WHERRY_NODE_HOST_HOST_SELF_TEST_H

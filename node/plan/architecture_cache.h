@@ -3,8 +3,8 @@
  * architecture_cache - looks up the architectures of an image in a registry, for placement.
  *
  * Registries limit how many manifests may be read, and a deploy needs each answer twice, because it
- * is planned before it is carried out. So the latest answers are cached by digest, to which a deploy "pins" each image. Blocks; any
- * thread.
+ * is planned before it is carried out. So the latest answers are cached by digest, to which a
+ * deploy "pins" each image. Blocks; any thread.
  */
 #ifndef WHERRY_NODE_PLAN_ARCHITECTURE_CACHE_H
 #define WHERRY_NODE_PLAN_ARCHITECTURE_CACHE_H

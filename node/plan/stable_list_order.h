@@ -16,7 +16,8 @@ struct spec;
 struct store;
 
 /* Reorder the lists in every spec of @deploy to match the deployed services in @store. This also
- * applies stable_order_image_check(), and drops the fields that the cluster's feature level (the version of the stored state that all nodes understand) does not support yet. */
+ * applies stable_order_image_check(), and drops the fields that the cluster's feature level (the
+ * version of the stored state that all nodes understand) does not support yet. */
 void stable_order(struct store *store, struct deploy_request *deploy);
 
 /* Reorder the lists in @spec to match @stored. Entries of extra_hosts for the same host name keep

@@ -21,7 +21,8 @@ struct plan_states {
 
 /* Append a "data" item and a finding to @reply for each mount point at which the service @old could
  * write persistent data, but its new version @new mounts different storage. This happens when a
- * volume or a directory is renamed in the Compose file. @before is an index of the storage records in states->before. */
+ * volume or a directory is renamed in the Compose file. @before is an index of the storage records
+ * in states->before. */
 void storage_plan_switches(const struct plan_states *states, const struct data_index *before,
                            const struct service *old, const struct service *new,
                            struct plan_reply *reply);

@@ -71,7 +71,7 @@ int secret_mask_processes(const struct secret_mask *mask, struct runtime *rt, co
 struct secret_line {
     char text[SECRET_LINE_MAX + 1]; /* not masked: code may test it, but must never show it */
     size_t len;
-    bool is_cut; /* the line is longer than SECRET_LINE_MAX, and the rest was dropped */
+    bool is_cut;      /* the line is longer than SECRET_LINE_MAX, and the rest was dropped */
     bool is_complete; /* the end of the line has arrived */
 };
 

@@ -62,7 +62,9 @@ static int unpack(struct build *b, struct err *err)
 {
     unsigned char raw[8];
     if (!hex_decode(b->order->archive, raw, sizeof(raw)))
-        return err_set(err, ERR_INVALID, "invalid build request: the ID of the uploaded context archive is malformed");
+        return err_set(
+            err, ERR_INVALID,
+            "invalid build request: the ID of the uploaded context archive is malformed");
     cleanup_free char *path = str_printf("%s/upload/%s", b->rt->data_dir, b->order->archive);
     cleanup_free char *builds = str_printf("%s/builds", b->rt->data_dir);
     cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);

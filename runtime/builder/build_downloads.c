@@ -29,7 +29,8 @@ static int verify(const struct build *b, const struct build_download *download, 
         return err_set(err, ERR_FAILED,
                        "the URL must end in a file name to save the download under");
     if (!str_equal(digest, download->digest))
-        return err_set(err, ERR_FAILED, "checksum mismatch: the downloaded file has the checksum %s", digest);
+        return err_set(err, ERR_FAILED,
+                       "checksum mismatch: the downloaded file has the checksum %s", digest);
     return 0;
 }
 

@@ -245,7 +245,8 @@ static int gather_folder(struct build *b, const char *digest, const char *name, 
 {
     cleanup_free char *folder = str_printf("%s/work/%s", b->root, name);
     if (!image_digest_valid(str_or_empty(digest)))
-        return err_set(err, ERR_INVALID, "invalid build request: the digest of a build context is malformed");
+        return err_set(err, ERR_INVALID,
+                       "invalid build request: the digest of a build context is malformed");
     int rv = file_mkdirs(folder, 0755, err);
     return rv < 0 ? rv : files_unpack(b->rt, digest, folder, build_on_progress, b, err);
 }

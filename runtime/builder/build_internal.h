@@ -3,7 +3,10 @@
  * build_internal - the state of a running build, shared by the files of runtime/builder.
  *
  * Images are built by buildah, in a sandbox (sandbox.h). Paths such as /work and /secrets are
- * inside the sandbox. A "step" is one instruction of the Dockerfile. The "order" is the request for the build, and the "host" is the code that runs it (builder.h). An "input" is an image or an additional context that the Dockerfile refers to. buildah does not get the user's Dockerfile, but a "generated" one (generated_dockerfile.h).
+ * inside the sandbox. A "step" is one instruction of the Dockerfile. The "order" is the request for
+ * the build, and the "host" is the code that runs it (builder.h). An "input" is an image or an
+ * additional context that the Dockerfile refers to. buildah does not get the user's Dockerfile, but
+ * a "generated" one (generated_dockerfile.h).
  */
 #ifndef WHERRY_RUNTIME_BUILDER_BUILD_INTERNAL_H
 #define WHERRY_RUNTIME_BUILDER_BUILD_INTERNAL_H
@@ -23,7 +26,8 @@
  * before and after a RUN step, to provide the features that buildah lacks. */
 #define BUILD_RUNTIME "/etc/step-runtime"
 
-/* With cache_from, these image labels are set before and after the last stage, so that a later build can use the image as its cache; see build_inputs.c. */
+/* With cache_from, these image labels are set before and after the last stage, so that a later
+ * build can use the image as its cache; see build_inputs.c. */
 #define BUILD_MARK_BEGIN "wherry.cache=begin"
 #define BUILD_MARK_END   "wherry.cache=inline"
 
@@ -61,7 +65,9 @@ struct build {
     struct build_limits limits;
     struct dockerfile file;
     char *platform;
-    /* Paths on this machine, from build_init(): the sandbox's root, the stack's build cache, buildah's layers in that cache, the build's run directory, its secrets, its network namespace and its cgroup. */
+    /* Paths on this machine, from build_init(): the sandbox's root, the stack's build cache,
+     * buildah's layers in that cache, the build's run directory, its secrets, its network namespace
+     * and its cgroup. */
     char *root, *cache, *layers, *run, *secrets, *netns, *group;
     char *unpacked; /* the directory of the unpacked context archive, until the sandbox exists */
     char archive_digest[DIGEST_TEXT];

@@ -252,7 +252,8 @@ static int run_steps(struct build *b, char *const *command, struct err *err)
         proxy_release(&proxy);
     if (rv == 0 && !b->last_step_seen)
         return err_set(err, ERR_FAILED,
-                       "the build failed, because buildah skipped the end of %s; shorten the longest instruction in that file",
+                       "the build failed, because buildah skipped the end of %s; shorten the "
+                       "longest instruction in that file",
                        b->file.name);
     return rv;
 }

@@ -3,7 +3,9 @@
  * builder - build an image from a Dockerfile with buildah, in a sandbox (sandbox.h).
  *
  * Base images come through this machine's image store, so buildah sees no registry and no login.
- * The result is loaded like any untrusted archive. The "order" (struct build_order) says what to build, and the "host" (struct build_host) is the code that runs the build. One build runs at a time. Blocking; any thread.
+ * The result is loaded like any untrusted archive. The "order" (struct build_order) says what to
+ * build, and the "host" (struct build_host) is the code that runs the build. One build runs at a
+ * time. Blocking; any thread.
  *
  * Files below data_dir/builds:
  *     work/                the sandbox of the running build
@@ -28,14 +30,15 @@ struct build_host {
     const char *name;                    /* the name that the built image gets */
     const struct network_prefix *closed; /* addresses that the build must not reach */
     size_t closed_n;
-    /* The subnet of the network that the build joins (build.network), or NULL. The build may reach it even if it is in @closed. */
+    /* The subnet of the network that the build joins (build.network), or NULL. The build may reach
+     * it even if it is in @closed. */
     const struct network_prefix *joined;
     const struct egress_rule *egress; /* further limits on outgoing connections, or NULL */
     /* The addresses of the cluster's nodes, which the entry "internet" of @egress does not cover.
      */
     const struct network_prefix *nodes;
     size_t nodes_n;
-    int64_t now_ms; /* the time to record as the time of the build */
+    int64_t now_ms;                               /* the time to record as the time of the build */
     void (*on_line)(void *arg, const char *line); /* gets each line of the build's output */
     bool (*is_wanted)(void *arg);                 /* returns false to cancel the build */
     /* Fail if the build may not start from @image. If this is NULL, all images are allowed. */

@@ -230,7 +230,8 @@ static int write_from(struct script *s, struct err *err)
     cleanup_free char *platform = builder_platform(&stage->platform, stage->platform != NULL);
     if (!platform)
         return dockerfile_error(&b->file, from->line, err,
-                                "cannot build for the platform of this FROM, because this node builds for %s; set 'platform: %.40s' on the service",
+                                "cannot build for the platform of this FROM, because this node "
+                                "builds for %s; set 'platform: %.40s' on the service",
                                 b->platform, stage->platform);
     script_put_name(s, stage->base, &text);
     buf_printf(&text, " AS wherry-stage-%zu", s->index);

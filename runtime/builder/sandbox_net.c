@@ -155,7 +155,8 @@ static int set_up_link(const char *name, const char *address, const char *gatewa
         return err->code;
     const struct netdev *dev = netdevs_by_name(&devs, name);
     if (!dev)
-        return err_set(err, ERR_NOTFOUND, "cannot set up the build's network: its interface %s is missing", name);
+        return err_set(err, ERR_NOTFOUND,
+                       "cannot set up the build's network: its interface %s is missing", name);
     netdev_no_ipv6(nl, name);
     netdev_add_lan_address(nl, dev->index, &own, LINK_BITS);
     netdev_up(nl, name, MTU);

@@ -27,7 +27,9 @@ struct build_sandbox;
 /* The address that slirp4netns gives the router. The name server (sandbox_dns.h) is there too. */
 #define SANDBOX_RESOLVER "169.254.77.100"
 
-/* Which addresses a build may reach. It may reach all addresses except the ranges in @closed, this machine's addresses and link-local addresses. As an exception to that, it may always reach @joined, the subnet of a network that it has joined. */
+/* Which addresses a build may reach. It may reach all addresses except the ranges in @closed, this
+ * machine's addresses and link-local addresses. As an exception to that, it may always reach
+ * @joined, the subnet of a network that it has joined. */
 struct sandbox_filter {
     const struct network_prefix *closed;
     size_t closed_n;

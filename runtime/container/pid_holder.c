@@ -89,7 +89,9 @@ int pid_holder_start(struct runtime *rt, const char *file,
 {
     int pipes[2];
     if (pid_holder_pid(file) > 0)
-        return err_set(err, ERR_EXISTS, "cannot create the pod's PID namespace: it already exists (recorded in %s)", file);
+        return err_set(err, ERR_EXISTS,
+                       "cannot create the pod's PID namespace: it already exists (recorded in %s)",
+                       file);
     if (pipe2(pipes, O_CLOEXEC) < 0)
         return err_errno(err, errno, "create pipe");
     cleanup_close int answer = pipes[0];

@@ -96,10 +96,10 @@ static int add_mounts(const struct clone_container *s, const struct container_sp
         else if (add_other_mount(s, m, spec, err) < 0)
             return err->code;
     }
-    return has_data
-               ? 0
-               : err_set(err, ERR_UNSUPPORTED,
-                         "cannot clone the task's container, because it does not mount the database's volume");
+    return has_data ? 0
+                    : err_set(err, ERR_UNSUPPORTED,
+                              "cannot clone the task's container, because it does not mount the "
+                              "database's volume");
 }
 
 /* Only what is known to be harmless is taken over. The result borrows. */

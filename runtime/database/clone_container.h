@@ -18,7 +18,7 @@
 /* The description of a clone. All pointers are borrowed. */
 struct clone_container {
     struct runtime *rt;
-    const char *id; /* the container ID that the clone gets */
+    const char *id;       /* the container ID that the clone gets */
     const char *netns;    /* the path for its network namespace */
     const char *original; /* the ID of the task's container */
     const char *service;  /* a host name that resolves to localhost in the clone */

@@ -8,7 +8,8 @@
  * while the device has a "permit" to write alone (drbd_grant()). Never disconnect cleanly, because
  * the primary would then continue without running the helper.
  *
- * A "device" is the block device /dev/drbdN through which a copy is used, and @minor is that N. The "peer" is the node with the other copy.
+ * A "device" is the block device /dev/drbdN through which a copy is used, and @minor is that N. The
+ * "peer" is the node with the other copy.
  *
  * What a restarted daemon must know of a device is in RUN_DIR/drbd. Functions that change a device
  * block, and run one at a time, even if a killed daemon has left one of these tools running. Any

@@ -4,7 +4,9 @@
  *
  *     XFS (drbd_copy_fs.h) ─► /dev/drbdN (drbd.h) ─► loop devices ─► image and metadata
  *
- * The two files, a disk image and DRBD's metadata, are in DATA_DIR/volumes/.copies/VOLUME.ID/. The image is a plain XFS file system, which can be mounted without DRBD. Every function may be repeated after a crash. Blocking; any thread.
+ * The two files, a disk image and DRBD's metadata, are in DATA_DIR/volumes/.copies/VOLUME.ID/. The
+ * image is a plain XFS file system, which can be mounted without DRBD. Every function may be
+ * repeated after a crash. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_DRBD_DRBD_COPY_H
 #define WHERRY_RUNTIME_DRBD_DRBD_COPY_H

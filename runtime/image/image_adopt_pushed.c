@@ -54,8 +54,10 @@ static int obtain(struct adoption *a, const struct image_blob *blob, struct err 
         rv = blob->size == 0 ? image_upload_bytes(a->rt, "", 0, blob->digest, err)
                              : from_peers(a, blob, err);
     if (rv == ERR_NOTFOUND)
-        return err_set(err, rv, "no reachable node has blob %s with the size that the manifest gives; push again",
-                       blob->digest);
+        return err_set(
+            err, rv,
+            "no reachable node has blob %s with the size that the manifest gives; push again",
+            blob->digest);
     if (rv < 0)
         return rv;
     a->blobs = mem_resize(a->blobs, a->n + 1, sizeof(*a->blobs));
@@ -93,7 +95,10 @@ static int gather(struct adoption *a, const struct image_blob *document, int dep
     cleanup_buf struct buf text = BUF_INIT;
     struct manifest_summary o = {0};
     if (depth > DEPTH_MAX)
-        return err_set(err, ERR_INVALID, "the pushed image's indexes (manifest lists) are nested too deeply (limit %d levels)", DEPTH_MAX);
+        return err_set(
+            err, ERR_INVALID,
+            "the pushed image's indexes (manifest lists) are nested too deeply (limit %d levels)",
+            DEPTH_MAX);
     int rv = obtain(a, document, err);
     /* BuildKit's cache is an index of plain blobs. */
     if (rv < 0 || (depth > 0 && document->size > IMAGE_DOCUMENT_MAX) ||

@@ -136,7 +136,8 @@ int image_fileset_open(struct runtime *rt, const char *digest, struct image_file
     if (strcmp(found, ret->manifest.layers[0].digest) != 0) {
         unlink(path);
         return err_set(err, ERR_CORRUPT,
-                       "the uploaded files cannot be used yet: this node's list of them was corrupt, and will be fetched again");
+                       "the uploaded files cannot be used yet: this node's list of them was "
+                       "corrupt, and will be fetched again");
     }
     ret->rt = rt;
     return fileset_parse(list.data, list.len, &ret->set, err);

@@ -132,7 +132,10 @@ static int save_document(struct saving *s, const struct image_blob *document, in
     cleanup_buf struct buf text = BUF_INIT;
     struct manifest_summary summary = {0};
     if (depth > DEPTH_MAX)
-        return err_set(err, ERR_INVALID, "cannot save the image: its indexes (manifest lists) are nested too deeply (limit %d levels)", DEPTH_MAX);
+        return err_set(err, ERR_INVALID,
+                       "cannot save the image: its indexes (manifest lists) are nested too deeply "
+                       "(limit %d levels)",
+                       DEPTH_MAX);
     int rv = save_blob(s, document, depth == 0 ? SEARCHES : 1, err);
     if (rv < 0)
         return rv;
@@ -252,7 +255,8 @@ static int load_blob(struct runtime *rt, int dir_fd, const char *hex,
     struct stat st;
     if (!image_digest_valid(digest) || fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
         return err_set(err, ERR_CORRUPT,
-                       "the saved image is damaged: its blob '%.70s' is not a regular file named after its digest",
+                       "the saved image is damaged: its blob '%.70s' is not a regular file named "
+                       "after its digest",
                        hex);
     if (image_store_have(rt, digest, st.st_size))
         return 0;

@@ -134,9 +134,11 @@ static int prune_folder(struct walk *w, int fd, int depth, struct err *err)
     DIR *dir = fd < 0 ? NULL : fdopendir(fd);
     if (!dir)
         return err_errno(err, errno, "list directory '%.100s'", w->path.data);
-    int rv = depth > DEPTH_MAX ? err_set(err, ERR_TOOBIG,
-                                         "the image layer's directories are nested too deeply (limit %d levels)", DEPTH_MAX)
-                               : prune_open(w, dir, depth, err);
+    int rv = depth > DEPTH_MAX
+                 ? err_set(err, ERR_TOOBIG,
+                           "the image layer's directories are nested too deeply (limit %d levels)",
+                           DEPTH_MAX)
+                 : prune_open(w, dir, depth, err);
     closedir(dir);
     return rv;
 }

@@ -107,7 +107,8 @@ static int set_variable(json_t *process, const char *name, const char *path, str
     while (text.data[text.len - 1] == '\n')
         text.data[--text.len] = '\0';
     if (json_array_append_new(env, json_string(text.data)) < 0)
-        return err_set(err, ERR_INVALID, "the secret for environment variable %.60s is not UTF-8: mount it as a file",
+        return err_set(err, ERR_INVALID,
+                       "the secret for environment variable %.60s is not UTF-8: mount it as a file",
                        name);
     return 0;
 }
@@ -197,7 +198,8 @@ int step_bundle_prepare(struct err *err)
     json_auto_t *mounts = json_incref(json_object_get(config, "mounts"));
     json_auto_t *missing = json_array();
     if (!mounts)
-        return err_set(err, ERR_CORRUPT, "cannot start a RUN instruction: cannot read its container's " CONFIG);
+        return err_set(err, ERR_CORRUPT,
+                       "cannot start a RUN instruction: cannot read its container's " CONFIG);
     json_object_set_new(config, "mounts", json_array());
     for (size_t i = 0; i < json_array_size(mounts); i++)
         if (apply_mount(config, json_array_get(mounts, i), i, missing, err) < 0)

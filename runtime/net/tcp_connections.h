@@ -15,9 +15,10 @@
 struct err;
 
 struct tcp_connection {
-    uint64_t id; /* unique: the kernel never reuses an ID */
+    uint64_t id;                /* unique: the kernel never reuses an ID */
     uint16_t port, client_port; /* the container's port, and the port at the other end */
-    /* The bytes that the container has not read yet, and those that it has written and the peer has not acknowledged. */
+    /* The bytes that the container has not read yet, and those that it has written and the peer has
+     * not acknowledged. */
     uint32_t unread_bytes, unacked_bytes;
     uint32_t segments_in, segments_out; /* segments with data since the connection opened */
     /* The time since data was last received, since data was last sent, and since an acknowledgement
@@ -30,8 +31,8 @@ struct tcp_connection {
      * when the server responds too slowly. Only filled in if data was last received and last sent
      * in the same tick. */
     bool response_late;
-    bool peer_closed; /* the peer has sent its FIN */
-    uint32_t inode; /* of the socket */
+    bool peer_closed;        /* the peer has sent its FIN */
+    uint32_t inode;          /* of the socket */
     bool outgoing, loopback; /* set only by tcp_connections_read_all() */
 };
 

@@ -181,7 +181,10 @@ static int watch_device(struct traffic_watch *watch, uint32_t index,
         .sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL), .sll_ifindex = (int)index};
     const int one = 1;
     if (watch->sockets_n == TRAFFIC_DEVICES_MAX)
-        return err_set(err, ERR_TOOBIG, "cannot watch the container for requests: it has too many network devices (limit %d)", TRAFFIC_DEVICES_MAX);
+        return err_set(
+            err, ERR_TOOBIG,
+            "cannot watch the container for requests: it has too many network devices (limit %d)",
+            TRAFFIC_DEVICES_MAX);
     const int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
         return err_errno(err, errno, "open a packet socket");

@@ -14,15 +14,16 @@
  *     /files/NAME       data
  *     /images/HEX       image/, in the OCI image layout
  *
- * The directory also has backup.json, which describes the snapshot and is read back after saving. An "entry" is a path relative to that directory, such as "data/app.db".
+ * The directory also has backup.json, which describes the snapshot and is read back after saving.
+ * An "entry" is a path relative to that directory, such as "data/app.db".
  *
  * Reading takes no lock, so it works on a full or read-only target, and despite a stale lock.
  *
- * Errors have a reason (err->reason, REASON_*) if restic reports one: TARGET_UNREACHABLE, TARGET_DENIED, TARGET_FULL,
- * TARGET_LOCKED, NO_REPOSITORY, WRONG_RECOVERY_KEY, BACKUP_DAMAGED or RESTIC_MISSING. Their
- * messages say what to do, and contain no secret. A call that makes no progress ends with
- * ERR_TIMEOUT and TARGET_UNREACHABLE. After ERR_CONFLICT with TARGET_LOCKED, the call can be
- * repeated at once.
+ * Errors have a reason (err->reason, REASON_*) if restic reports one: TARGET_UNREACHABLE,
+ * TARGET_DENIED, TARGET_FULL, TARGET_LOCKED, NO_REPOSITORY, WRONG_RECOVERY_KEY, BACKUP_DAMAGED or
+ * RESTIC_MISSING. Their messages say what to do, and contain no secret. A call that makes no
+ * progress ends with ERR_TIMEOUT and TARGET_UNREACHABLE. After ERR_CONFLICT with TARGET_LOCKED, the
+ * call can be repeated at once.
  *
  * Blocking; any thread.
  */

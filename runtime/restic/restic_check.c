@@ -40,8 +40,9 @@ int restic_check(const struct restic *r, int64_t part, int64_t parts,
     restic_run_init(&run, r, RESTIC_READS, "check", "--quiet", "--cache-dir=/tmp", NULL);
     if (part < 0 || part > parts || parts > PARTS_MAX)
         return err_set(err, ERR_INVALID,
-                       "cannot verify the backups: invalid part of the data to read: part %" PRId64 " of %" PRId64, part,
-                       parts);
+                       "cannot verify the backups: invalid part of the data to read: part %" PRId64
+                       " of %" PRId64,
+                       part, parts);
     if (part > 0)
         restic_run_add(&run, "--read-data-subset=%" PRId64 "/%" PRId64, part, parts);
     run.on_error = on_finding;

@@ -2,7 +2,8 @@
 /*
  * restic_layout - the paths in a snapshot, as restic.h describes them. Pure.
  *
- * Every snapshot has one directory, such as /volumes/NAME. An "entry" is a path relative to that directory, such as "data/app.db".
+ * Every snapshot has one directory, such as /volumes/NAME. An "entry" is a path relative to that
+ * directory, such as "data/app.db".
  */
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_LAYOUT_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_LAYOUT_H

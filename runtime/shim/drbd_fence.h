@@ -2,7 +2,8 @@
 /*
  * drbd_fence - wherry-shim as the helper that DRBD runs when a primary has no peer.
  *
- * This is "fencing": it keeps two nodes from both writing to a replicated volume while they cannot reach each other. DRBD freezes the device's I/O and runs the helper through the symbolic link
+ * This is "fencing": it keeps two nodes from both writing to a replicated volume while they cannot
+ * reach each other. DRBD freezes the device's I/O and runs the helper through the symbolic link
  * RUN_DIR/drbd/FENCE_PROGRAM. The helper lets device N continue without its peer only if the daemon
  * has created the file RUN_DIR/drbd/N.permit. It waits for that file for as long as the device is
  * frozen.

@@ -14,7 +14,9 @@
  * exec'd process. Each carries the guest process's standard streams, forwards signals to it, and
  * exits with its exit code. When the monitor exits, the kernel kills everything in the jail. The
  * "mux" (mux.h) carries all streams over one serial line. Only virtiofsd keeps capabilities, and
- * only those for file access. The "agent" is wherry-vm in the guest. Host and guest exchange messages called "frames", such as VM_RUN and VM_EXEC (runtime/common/vm_frame.h). Every process has one thread.
+ * only those for file access. The "agent" is wherry-vm in the guest. Host and guest exchange
+ * messages called "frames", such as VM_RUN and VM_EXEC (runtime/common/vm_frame.h). Every process
+ * has one thread.
  */
 #ifndef WHERRY_RUNTIME_VM_VM_H
 #define WHERRY_RUNTIME_VM_VM_H
@@ -72,8 +74,8 @@ struct vm_args {
     const char *data, *root, *log, *bundle, *pid_file, *console_socket, *process;
     const char *kernel, *modules, *package; /* where 'wherry-vm setup' gets the guest kernel */
     bool detach, force, emulate; /* --detach and --force as in runc; --emulate: KVM is optional */
-    const char *verb; /* the command, such as "run" */
-    char **words; /* the arguments after the options; NULL-terminated */
+    const char *verb;            /* the command, such as "run" */
+    char **words;                /* the arguments after the options; NULL-terminated */
 };
 
 /* --- setup.c ---------------------------------------------------------------------------------- */
@@ -112,7 +114,8 @@ bool vm_mount_is_bind(json_t *mount);
  */
 json_t *vm_machine_config(json_t *config, const struct vm_host *host);
 
-/* What the jail is made of: its root directory, and what it sees at JAIL_STATE, JAIL_KERNEL and JAIL_PROGRAM. */
+/* What the jail is made of: its root directory, and what it sees at JAIL_STATE, JAIL_KERNEL and
+ * JAIL_PROGRAM. */
 struct vm_jail {
     const char *root, *state, *kernel, *program; /* paths on the host */
     bool kvm;

@@ -2,9 +2,9 @@
 /*
  * backup_staging - temporary copies of volumes, which an off-site backup then uploads.
  *
- * To "capture" a volume is to make such a copy. The copies are in DATA_DIR/volumes/.offsite, so that they can share blocks with the volumes, and no
- * command about volumes or snapshots sees them. They are not flushed to disk. Blocking; any
- * thread.
+ * To "capture" a volume is to make such a copy. The copies are in DATA_DIR/volumes/.offsite, so
+ * that they can share blocks with the volumes, and no command about volumes or snapshots sees them.
+ * They are not flushed to disk. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_BACKUP_STAGING_H
 #define WHERRY_RUNTIME_VOLUME_BACKUP_STAGING_H

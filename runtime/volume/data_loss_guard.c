@@ -104,9 +104,11 @@ static int check_not_moved(const struct runtime *rt, const struct storage_use *u
     if (!*use->cluster || !identity_record_load(rt, use->key, &record) ||
         !*str_or_empty(record.moved_to) || str_equal(record.moved_by, use->cluster))
         return 0;
-    return err_set_reason(err, ERR_CONFLICT, REASON_STORAGE_MISSING, use->key,
-                          "the data moved to node %.20s after the restored backup was made: use 'wherry volume old ls' and 'wherry volume old restore', or keep the old copy with 'wherry volume abandon %s'",
-                          record.moved_to, strlen(use->key) <= 48 ? use->key : "VOLUME");
+    return err_set_reason(
+        err, ERR_CONFLICT, REASON_STORAGE_MISSING, use->key,
+        "the data moved to node %.20s after the restored backup was made: use 'wherry volume old "
+        "ls' and 'wherry volume old restore', or keep the old copy with 'wherry volume abandon %s'",
+        record.moved_to, strlen(use->key) <= 48 ? use->key : "VOLUME");
 }
 
 int storage_identity_check(const struct runtime *rt, const struct storage_use *use, struct err *err)

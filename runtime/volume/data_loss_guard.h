@@ -2,8 +2,11 @@
 /*
  * data_loss_guard - keep containers from starting on a volume or host path that has lost its data.
  *
- * "Storage" is a volume or a host path, and its "key" is the volume's name or the absolute path. For each key this node records the "identity" of its directory (inode number, birth time and file system type), and whether that has held data (data_loss_record.h). The storage_identity_*() functions check and update these records. Nothing is
- * written to the directory itself. Once it has held data, a container may start on
+ * "Storage" is a volume or a host path, and its "key" is the volume's name or the absolute path.
+ * For each key this node records the "identity" of its directory (inode number, birth time and file
+ * system type), and whether that has held data (data_loss_record.h). The storage_identity_*()
+ * functions check and update these records. Nothing is written to the directory itself. Once it has
+ * held data, a container may start on
  *
  *     the same directory, even if it was emptied;
  *     another directory that contains data, such as a copy;

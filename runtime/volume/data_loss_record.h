@@ -2,8 +2,10 @@
 /*
  * data_loss_record - what this node remembers about a volume or a host path (data_loss_guard.h).
  *
- * A record holds the "identity" of the directory or file, which tells it from another at the same path (directory_probe.h), and whether it has held data. Each record is one file in DATA_DIR/storage. That is outside DATA_DIR/volumes, which may itself
- * be the disk that is missing. Blocking; any thread.
+ * A record holds the "identity" of the directory or file, which tells it from another at the same
+ * path (directory_probe.h), and whether it has held data. Each record is one file in
+ * DATA_DIR/storage. That is outside DATA_DIR/volumes, which may itself be the disk that is missing.
+ * Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_DATA_LOSS_RECORD_H
 #define WHERRY_RUNTIME_VOLUME_DATA_LOSS_RECORD_H
@@ -17,13 +19,13 @@ struct identity_record {
     bool held; /* the storage has held data */
     bool is_file;
     struct directory_id id; /* the identity */
-    int64_t mount_depth; /* as in struct directory_probe */
-    int64_t since_ms;    /* when @id was first seen at the path */
-    char *boot_id;       /* if set, a reboot is expected to lose the data */
-    bool restoring;      /* a restore has begun and not ended */
-    bool removed;        /* removed on purpose; the record stays until the cluster knows */
-    char *moved_to;      /* the node that the data moved to; cleared when it is used here again */
-    char *moved_by;      /* the ID of the cluster that moved the data */
+    int64_t mount_depth;    /* as in struct directory_probe */
+    int64_t since_ms;       /* when @id was first seen at the path */
+    char *boot_id;          /* if set, a reboot is expected to lose the data */
+    bool restoring;         /* a restore has begun and not ended */
+    bool removed;           /* removed on purpose; the record stays until the cluster knows */
+    char *moved_to; /* the node that the data moved to; cleared when it is used here again */
+    char *moved_by; /* the ID of the cluster that moved the data */
 } RECORD(identity_record);
 
 /* The directory of the records. The caller frees it. */

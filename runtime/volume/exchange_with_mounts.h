@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * exchange_with_mounts - replace the contents (volume_exchange.h) of a directory that has other file
- * systems mounted in it.
+ * exchange_with_mounts - replace the contents (volume_exchange.h) of a directory that has other
+ * file systems mounted in it.
  *
- * Files cannot be renamed across file systems, so all files are copied out, deleted, and the new ones copied in. The function names call this an "overwrite". Each call may be repeated after a crash. Blocking; any thread.
+ * Files cannot be renamed across file systems, so all files are copied out, deleted, and the new
+ * ones copied in. The function names call this an "overwrite". Each call may be repeated after a
+ * crash. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_EXCHANGE_WITH_MOUNTS_H
 #define WHERRY_RUNTIME_VOLUME_EXCHANGE_WITH_MOUNTS_H

@@ -9,11 +9,12 @@
  *                                writable    some container may have written to it
  *                                written/SET a program was seen to change this version
  *
- * A "file set" is one uploaded version of the files, named by a digest (base/fs/fileset.h). A "user" is a container that mounts a copy. KEY stands for the stack and the path in its Compose file. Containers normally share one copy of
- * a file set, and VERSION is the set's digest. A container whose files are updated while it runs
- * has a private copy, and VERSION is the container's id. A copy is deleted with its last user,
- * unless a program wrote to it: then the copy is kept for the next container that mounts that
- * version writable. Blocking; any thread.
+ * A "file set" is one uploaded version of the files, named by a digest (base/fs/fileset.h). A
+ * "user" is a container that mounts a copy. KEY stands for the stack and the path in its Compose
+ * file. Containers normally share one copy of a file set, and VERSION is the set's digest. A
+ * container whose files are updated while it runs has a private copy, and VERSION is the
+ * container's id. A copy is deleted with its last user, unless a program wrote to it: then the copy
+ * is kept for the next container that mounts that version writable. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_FILES_COPY_H
 #define WHERRY_RUNTIME_VOLUME_FILES_COPY_H
@@ -24,8 +25,8 @@ struct files_copy {
     const char *stack;
     const char *source; /* the path in the Compose file, such as "./html" */
     const char *digest; /* of the file set */
-    const char *user; /* the container's id */
-    bool own;         /* not shared with other containers */
+    const char *user;   /* the container's id */
+    bool own;           /* not shared with other containers */
     bool writable;
     int64_t modified_ms;        /* the mtime to give its files, cut to whole seconds; 0: any */
     image_progress_cb progress; /* may be NULL */

@@ -204,7 +204,8 @@ static int keep_aside(int dir, const char *name, const struct fileset_entry *e, 
         return 0;
     }
     return err_set(err, ERR_EXISTS,
-                   "cannot update this locally changed file: it has too many saved versions (limit %d); delete some of its .kept-N copies",
+                   "cannot update this locally changed file: it has too many saved versions (limit "
+                   "%d); delete some of its .kept-N copies",
                    KEPT_MAX);
 }
 

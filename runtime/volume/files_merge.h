@@ -2,7 +2,9 @@
 /*
  * files_merge - update a folder from one file set to the next, keeping what containers wrote.
  *
- * A "file set" is one version of the project files that a deploy uploads (base/fs/fileset.h), and an "entry" is a file, folder or link in it. Only entries that differ between the two sets are touched:
+ * A "file set" is one version of the project files that a deploy uploads (base/fs/fileset.h), and
+ * an "entry" is a file, folder or link in it. Only entries that differ between the two sets are
+ * touched:
  *
  *     the folder has     the new set has the entry          the new set lacks it
  *     nothing            written

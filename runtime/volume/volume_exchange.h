@@ -4,8 +4,9 @@
  * files.
  *
  * The directory itself stays, so it may be a mount point, belong to a user, or have a size limit.
- * The caller puts the new files in WORK/new, where WORK is a private directory, and the "exchange" leaves the old files in WORK/old. Files are renamed where that is possible, and else copied. Each call may be repeated after a
- * crash, and continues where the last one stopped:
+ * The caller puts the new files in WORK/new, where WORK is a private directory, and the "exchange"
+ * leaves the old files in WORK/old. Files are renamed where that is possible, and else copied. Each
+ * call may be repeated after a crash, and continues where the last one stopped:
  *
  *     DIRECTORY ──► DIRECTORY/.wherry-restore-TOKEN.old ──► WORK/old
  *     WORK/new  ──► DIRECTORY/.wherry-restore-TOKEN.new ──► DIRECTORY

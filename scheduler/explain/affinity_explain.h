@@ -2,7 +2,9 @@
 /*
  * affinity_explain - explain to users why the rules of affinity.h refuse a node.
  *
- * Those rules choose nodes by a service's host paths, its devices and the services that it must run with (its "peers"). A "tenant" is a service together with those ties, and the "plan" is the output of one run of the scheduler.
+ * Those rules choose nodes by a service's host paths, its devices and the services that it must run
+ * with (its "peers"). A "tenant" is a service together with those ties, and the "plan" is the
+ * output of one run of the scheduler.
  */
 #ifndef WHERRY_SCHEDULER_EXPLAIN_AFFINITY_EXPLAIN_H
 #define WHERRY_SCHEDULER_EXPLAIN_AFFINITY_EXPLAIN_H

@@ -3,8 +3,11 @@
  * affinity - narrow down the nodes that a service may run on, by its host paths, its devices and
  * its ties to other services (colocation.h).
  *
- * The "view" is the input of one run of the scheduler, and the "plan" is its output. A "tenant" is a service with its ties, the reasons to keep it on one node with other services (colocation.h). A "home" is a node that holds a service's data. A "verdict" says whether the rules refuse a node, and why. Nodes "report" what they have at each host path. Starting with the nodes that meet the service's constraints and have its volumes, each rule
- * keeps only these:
+ * The "view" is the input of one run of the scheduler, and the "plan" is its output. A "tenant" is
+ * a service with its ties, the reasons to keep it on one node with other services (colocation.h). A
+ * "home" is a node that holds a service's data. A "verdict" says whether the rules refuse a node,
+ * and why. Nodes "report" what they have at each host path. Starting with the nodes that meet the
+ * service's constraints and have its volumes, each rule keeps only these:
  *
  *     1. its own homes (store/storage/host_path.h, store/storage/changed_project_file.h)
  *     2. the homes that other services have for the same paths

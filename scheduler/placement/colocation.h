@@ -3,7 +3,10 @@
  * colocation - find the services that should run on the same node, and group them.
  *
  * A "tie" is a reason to keep two services together, and a "tenant" is a service with its ties. The
- * home of a volume is the node that holds its data. A "group" is a tenant and all tenants that it is tied to. The "view" is the input of one run of the scheduler, and the "plan" is its output. Groups are computed on first use and kept for one plan, so a service without mounts, devices or the host's network costs nothing.
+ * home of a volume is the node that holds its data. A "group" is a tenant and all tenants that it
+ * is tied to. The "view" is the input of one run of the scheduler, and the "plan" is its output.
+ * Groups are computed on first use and kept for one plan, so a service without mounts, devices or
+ * the host's network costs nothing.
  */
 #ifndef WHERRY_SCHEDULER_PLACEMENT_COLOCATION_H
 #define WHERRY_SCHEDULER_PLACEMENT_COLOCATION_H

@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * replace_task - replace the task in a slot (one replica's position in a service). Every replacement
- * goes through here, whatever its cause.
+ * replace_task - replace the task in a slot (one replica's position in a service). Every
+ * replacement goes through here, whatever its cause.
  *
- * The new task gets the service's current revision. While the rollout may not go on (rollout_is_held_back()), it gets the last revision that worked. A task "serves" once it is healthy and can take requests (see replace_is_ready()). A "held" task is created and prepared, but not started. The steps come in one of three orders:
+ * The new task gets the service's current revision. While the rollout may not go on
+ * (rollout_is_held_back()), it gets the last revision that worked. A task "serves" once it is
+ * healthy and can take requests (see replace_is_ready()). A "held" task is created and prepared,
+ * but not started. The steps come in one of three orders:
  *
  *     start-first   create the new task ─► it serves ─► end the old task
  *     stop-first    create it held ─► it is ready ─► end the old task ─► that exits ─► start it
  *     no room       end the old task ─► that exits ─► create the new task
  *
  * An update starts first if its policy says so. A move starts first unless the task writes to
- * storage or the policy says stop-first. Neither does if two tasks cannot run at once. If the Compose file sets no order (prefers_start_first), an update is treated like a move, unless the service uses a device or a port
- * of the node.
+ * storage or the policy says stop-first. Neither does if two tasks cannot run at once. If the
+ * Compose file sets no order (prefers_start_first), an update is treated like a move, unless the
+ * service uses a device or a port of the node.
  *
  * Scaling down removes the highest slots, but their tasks keep running until a task of a remaining
  * slot serves.

@@ -8,7 +8,10 @@
  *
  * These rules never delay a service that is not stateful.
  *
- * A slot is one replica's position in a service; it stays when its task is replaced. A task "serves" while it is healthy. The "plan" is the scheduler's output, which also tells users what each replica waits for. The ordered_holds_*() functions return true if the start or stop has to wait.
+ * A slot is one replica's position in a service; it stays when its task is replaced. A task
+ * "serves" while it is healthy. The "plan" is the scheduler's output, which also tells users what
+ * each replica waits for. The ordered_holds_*() functions return true if the start or stop has to
+ * wait.
  */
 #ifndef WHERRY_SCHEDULER_ROLLOUT_STATEFUL_ORDER_H
 #define WHERRY_SCHEDULER_ROLLOUT_STATEFUL_ORDER_H

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * default_event - add a generic entry to the cluster's event log for a change to the cluster's state that has no event of its own.
+ * default_event - add a generic entry to the cluster's event log for a change to the cluster's
+ * state that has no event of its own.
  *
- * This applies if the change has an "author" (the user who made it), and its "handler" (the function that applies it) wrote rows to the store but no event. This way every change that a user makes is recorded, including kinds of change that
- * are added in the future.
+ * This applies if the change has an "author" (the user who made it), and its "handler" (the
+ * function that applies it) wrote rows to the store but no event. This way every change that a user
+ * makes is recorded, including kinds of change that are added in the future.
  */
 #ifndef WHERRY_STORE_APPLY_DEFAULT_EVENT_H
 #define WHERRY_STORE_APPLY_DEFAULT_EVENT_H

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* reserved_names - record the host names, ports and other names that stay reserved for a stack
- * after their service is removed (store/resource_owner.h). The code calls them "kept names". Inside store/ only. */
+ * after their service is removed (store/resource_owner.h). The code calls them "kept names". Inside
+ * store/ only. */
 #ifndef WHERRY_STORE_APPLY_RESERVED_NAMES_H
 #define WHERRY_STORE_APPLY_RESERVED_NAMES_H
 

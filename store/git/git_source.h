@@ -2,7 +2,9 @@
 /*
  * git_source - the rows, changes and checks for git repositories that stacks are deployed from.
  *
- * A source is one such repository with its settings. It has one git_stack row for the stack of its own name, and one for each preview. The diagram shows the states of that row, and the changes that move it on. A "report" is the result of one poll of the repository.
+ * A source is one such repository with its settings. It has one git_stack row for the stack of its
+ * own name, and one for each preview. The diagram shows the states of that row, and the changes
+ * that move it on. A "report" is the result of one poll of the repository.
  *
  *     GIT_REPORT          GIT_BEGIN               GIT_END
  *   ─────────────► pending ─────────► deploying ─────────► deployed, or failed
@@ -60,17 +62,17 @@ struct git_settings {
     size_t profiles_n;
     char **env; /* "KEY=VALUE", variables of the Compose file */
     size_t env_n;
-    bool prune;          /* remove services that are no longer in the Compose file */
-    int64_t interval_ms; /* the time between polls */
-    int64_t max_bytes;   /* the size limit of the fetched objects and the checkout together */
-    char *username;      /* the user name that goes with the access token */
-    char *ca;            /* PEM certificates to trust instead of the system's CAs */
-    char *known_hosts;   /* ssh host keys; "": the first key that the server shows is pinned */
-    char *previews;      /* a glob of branches; "": no previews */
+    bool prune;           /* remove services that are no longer in the Compose file */
+    int64_t interval_ms;  /* the time between polls */
+    int64_t max_bytes;    /* the size limit of the fetched objects and the checkout together */
+    char *username;       /* the user name that goes with the access token */
+    char *ca;             /* PEM certificates to trust instead of the system's CAs */
+    char *known_hosts;    /* ssh host keys; "": the first key that the server shows is pinned */
+    char *previews;       /* a glob of branches; "": no previews */
     char *preview_domain; /* the domain below which previews get their host names */
     char **preview_files; /* replace @files for previews */
     size_t preview_files_n;
-    int64_t preview_limit; /* the most previews at a time */
+    int64_t preview_limit;                 /* the most previews at a time */
     int64_t preview_ttl_ms;                /* a preview's lifetime after its last commit */
     char **preview_env FIELD(.since = 11); /* replace @env for previews */
     size_t preview_env_n;
@@ -139,9 +141,9 @@ struct git_stack {
     int64_t token_id;   /* the token of the deploy under way */
     char *error;        /* why the last attempt failed; kept until an attempt succeeds */
     int64_t retries;    /* attempts in a row that failed with a temporary error */
-    char *log; /* the output of the last deploy */
-    bool owns_stack; /* a preview has created the stack of its name */
-    char **volumes;  /* the volumes that the preview has created */
+    char *log;          /* the output of the last deploy */
+    bool owns_stack;    /* a preview has created the stack of its name */
+    char **volumes;     /* the volumes that the preview has created */
     size_t volumes_n;
     bool taken_over; /* somebody else has deployed a stack of its name */
     bool expires;    /* the preview is removed for its age, though its branch still exists */
@@ -202,9 +204,9 @@ struct change_git_report {
 
 /* Begin a deploy, and create its token. The change's result is the ID of the token. */
 struct change_git_begin {
-    int64_t stack_id; /* the ID of the git_stack row */
+    int64_t stack_id;       /* the ID of the git_stack row */
     int64_t expected_index; /* that row's modified_index when the sender read it */
-    struct bytes hash; /* @hash and @ca are as in struct token */
+    struct bytes hash;      /* @hash and @ca are as in struct token */
     struct bytes ca;
 } RECORD(change_git_begin);
 

@@ -3,7 +3,8 @@
  * git_state - work out the status of git sources and their stacks from their rows. Reads the store.
  *
  * A git source is a repository that a stack is deployed from, and a preview is a temporary stack
- * for one of its branches (git_source.h). Each @row is the struct git_stack that tracks the deploys of one such stack.
+ * for one of its branches (git_source.h). Each @row is the struct git_stack that tracks the deploys
+ * of one such stack.
  */
 #ifndef WHERRY_STORE_GIT_GIT_STATE_H
 #define WHERRY_STORE_GIT_GIT_STATE_H

@@ -2,8 +2,9 @@
 /*
  * undone_release - find the release that a rollback has undone since git last deployed the stack.
  *
- * A revision is one version of a service's spec. A release is a revision that a deploy or an automatic update has made. Restarts and rollbacks
- * make revisions too, which only repeat a release. Only reads the store.
+ * A revision is one version of a service's spec. A release is a revision that a deploy or an
+ * automatic update has made. Restarts and rollbacks make revisions too, which only repeat a
+ * release. Only reads the store.
  */
 #ifndef WHERRY_STORE_GIT_UNDONE_RELEASE_H
 #define WHERRY_STORE_GIT_UNDONE_RELEASE_H

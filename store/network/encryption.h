@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * encryption - the cluster's setting for encrypting traffic between nodes (enum encryption in store/model.h). Pure.
+ * encryption - the cluster's setting for encrypting traffic between nodes (enum encryption in
+ * store/model.h). Pure.
  *
- * With "auto", two nodes encrypt if both have WireGuard. With "on", all nodes encrypt. With "wan", the nodes that do not share a link encrypt.
+ * With "auto", two nodes encrypt if both have WireGuard. With "on", all nodes encrypt. With "wan",
+ * the nodes that do not share a link encrypt.
  */
 #ifndef WHERRY_STORE_NETWORK_ENCRYPTION_H
 #define WHERRY_STORE_NETWORK_ENCRYPTION_H

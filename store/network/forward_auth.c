@@ -48,7 +48,9 @@ static int check_header(const char *name, struct err *err)
                        name);
     for (size_t i = 0; i < ARRAY_SIZE(framing); i++)
         if (fnmatch(name, framing[i], FNM_CASEFOLD) == 0)
-            return err_set(err, ERR_INVALID, "the header '%s' cannot be copied from the auth service's response, because it controls how the request is delivered",
+            return err_set(err, ERR_INVALID,
+                           "the header '%s' cannot be copied from the auth service's response, "
+                           "because it controls how the request is delivered",
                            framing[i]);
     return 0;
 }

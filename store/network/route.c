@@ -128,7 +128,8 @@ static int check_rules(const struct route_rules *rules, struct err *err)
     if (rules->timeout_ms < 0 || rules->timeout_ms > TIMEOUT_MAX_MS)
         return err_set(err, ERR_INVALID, "timeout must be at most 168h");
     if (rules->max_body_bytes < 0 || rules->rate_limit < 0 || rules->rate_limit > ROUTE_RATE_MAX)
-        return err_set(err, ERR_INVALID, "max-body or rate-limit is negative, or rate-limit is above 1000000");
+        return err_set(err, ERR_INVALID,
+                       "max-body or rate-limit is negative, or rate-limit is above 1000000");
     if (rules->users_n > ROUTE_LIST_MAX)
         return err_set(err, ERR_INVALID, "too many users (limit %d)", ROUTE_LIST_MAX);
     for (size_t i = 0; i < rules->users_n; i++)
@@ -166,7 +167,8 @@ int routes_validate(const struct spec *spec, const char *object, struct err *err
         return err_set(err, ERR_INVALID, "%s has too many ingress addresses (limit %d)", object,
                        ROUTES_MAX);
     if (spec->networks_n == 0 && !spec->options.network_host && !*str_or_empty(spec->network_of))
-        return err_set(err, ERR_INVALID, "%s cannot have an ingress address, because it has no network", object);
+        return err_set(err, ERR_INVALID,
+                       "%s cannot have an ingress address, because it has no network", object);
     for (size_t i = 0; i < spec->routes_n; i++) {
         const struct route_spec *route = &spec->routes[i];
         if (route_validate(route, err) < 0)

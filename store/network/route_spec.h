@@ -2,7 +2,8 @@
 /*
  * route_spec - the web addresses of a service, and the cluster's settings for serving them.
  *
- * A route (struct route_spec) sends the web requests for one address, which is a host and a path, to a service. The ingress is the built-in reverse proxy that serves the routes.
+ * A route (struct route_spec) sends the web requests for one address, which is a host and a path,
+ * to a service. The ingress is the built-in reverse proxy that serves the routes.
  *
  * Part of the model (model.h). route.h checks these records; node/network/ingress serves them.
  */
@@ -71,7 +72,7 @@ struct route_spec {
     char *path;     /* "/api", without a final slash; "": all paths */
     bool exact;     /* match only @path itself, not the paths below it */
     char *redirect; /* send clients to this host instead of a task */
-    int64_t port; /* the port of the tasks that gets the requests */
+    int64_t port;   /* the port of the tasks that gets the requests */
     enum route_protocol protocol;
     bool proxy_protocol; /* connections to tasks begin with a PROXY header, version 2 */
     /* The percentage of the address's requests that this service gets. 0 means whatever the other

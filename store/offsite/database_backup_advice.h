@@ -2,7 +2,8 @@
 /*
  * database_backup_advice - suggest the Compose line that makes a database's backups consistent.
  *
- * Files that are copied while a database writes to them may be unusable. An item is one thing that is backed up, such as a volume (offsite_items.h). Pure functions; the store's thread.
+ * Files that are copied while a database writes to them may be unusable. An item is one thing that
+ * is backed up, such as a volume (offsite_items.h). Pure functions; the store's thread.
  */
 #ifndef WHERRY_STORE_OFFSITE_DATABASE_BACKUP_ADVICE_H
 #define WHERRY_STORE_OFFSITE_DATABASE_BACKUP_ADVICE_H

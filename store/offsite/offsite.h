@@ -170,9 +170,9 @@ struct offsite_run {
     int64_t files;
     int64_t bytes;
     int64_t added_bytes; /* the new data that the run added to the repository */
-    char *note;   /* for people: what a drill restored, or a warning */
-    char *reason; /* the reason code of a failure (base/reason.h) */
-    char *error;  /* "": the run succeeded */
+    char *note;          /* for people: what a drill restored, or a warning */
+    char *reason;        /* the reason code of a failure (base/reason.h) */
+    char *error;         /* "": the run succeeded */
     /* The fields from here to @order_ms are set only for a backup. */
     int64_t sqlite_files FIELD(.since = 11); /* the number of SQLite databases in the backup */
     /* How long the tasks that write to the item were frozen. */
@@ -305,8 +305,8 @@ bool offsite_is_rescue_of(const struct offsite_target *rescue, const struct offs
 /* True when one of the targets in @store is the rescue target of @target. */
 bool offsite_has_rescue(struct store *store, const struct offsite_target *target);
 
-/* Describe the first @shown backups of @damage for people, as a new string: "shop_db 1a2b3c4d, state
- * 5e6f7a8b and 3 more". */
+/* Describe the first @shown backups of @damage for people, as a new string: "shop_db 1a2b3c4d,
+ * state 5e6f7a8b and 3 more". */
 char *offsite_damage_names(const struct offsite_damage *damage, size_t shown);
 
 /* --- restores --------------------------------------------------------------------------------- */
@@ -354,8 +354,8 @@ struct offsite_restore {
     enum offsite_kind kind;
     char *destination; /* the item of this cluster that is filled */
     char *source;      /* depends on @origin: see enum data_origin */
-    char *target; /* for ORIGIN_BACKUP: the backup target to read from */
-    char *snapshot; /* for ORIGIN_BACKUP: the ID of the snapshot to restore */
+    char *target;      /* for ORIGIN_BACKUP: the backup target to read from */
+    char *snapshot;    /* for ORIGIN_BACKUP: the ID of the snapshot to restore */
     int64_t snapshot_ms;
     enum offsite_method method;
     int64_t bytes; /* of the snapshot; 0: not known */
@@ -368,10 +368,10 @@ struct offsite_restore {
     int64_t node_id; /* the node that carries out the restore; 0: none yet */
     char *storage;   /* the volume's name on that node */
     int64_t percent; /* how far the copying of the files has got */
-    char *kept;   /* the volume in which the replaced data is kept */
-    char *note;   /* for people: what is left to do */
-    char *reason; /* the reason code of @error */
-    char *error;  /* why the last attempt failed */
+    char *kept;      /* the volume in which the replaced data is kept */
+    char *note;      /* for people: what is left to do */
+    char *reason;    /* the reason code of @error */
+    char *error;     /* why the last attempt failed */
     int64_t failures;
     int64_t created_ms;
     int64_t updated_ms;

@@ -3,8 +3,10 @@
  * offsite_host_paths - decide which host paths are backed up. Only backup targets with the setting
  * host_paths receive them.
  *
- * A host path is the absolute source path of a bind mount. An item is one thing that is backed up (offsite_items.h). For each node that holds data at a host path (a home, see host_path.h), there is an item of the kind OFFSITE_VOLUME. Its name is "PATH@NODE", and its field @storage is the path. Pure functions;
- * the store's thread.
+ * A host path is the absolute source path of a bind mount. An item is one thing that is backed up
+ * (offsite_items.h). For each node that holds data at a host path (a home, see host_path.h), there
+ * is an item of the kind OFFSITE_VOLUME. Its name is "PATH@NODE", and its field @storage is the
+ * path. Pure functions; the store's thread.
  */
 #ifndef WHERRY_STORE_OFFSITE_OFFSITE_HOST_PATHS_H
 #define WHERRY_STORE_OFFSITE_OFFSITE_HOST_PATHS_H

@@ -3,9 +3,9 @@
  * restored_cluster - track the progress of a cluster that is being restored from an off-site
  * backup.
  *
- * One restore row (struct offsite_restore in offsite.h) of the kind OFFSITE_STATE records the progress. The row's source is the old
- * cluster's UUID, and its note has a line for each thing that the user should know. Pure functions;
- * the store's thread.
+ * One restore row (struct offsite_restore in offsite.h) of the kind OFFSITE_STATE records the
+ * progress. The row's source is the old cluster's UUID, and its note has a line for each thing that
+ * the user should know. Pure functions; the store's thread.
  */
 #ifndef WHERRY_STORE_OFFSITE_RESTORED_CLUSTER_H
 #define WHERRY_STORE_OFFSITE_RESTORED_CLUSTER_H
@@ -30,7 +30,8 @@ bool restored_cluster_awaits(const struct offsite_restore *state, const struct n
  * NULL if there are none. The caller frees the string. */
 char *restored_cluster_awaited(struct store *store, const struct offsite_restore *state);
 
-/* Append @note, a message for the user about a list of names, to @out as a line. Does nothing if the list is empty. */
+/* Append @note, a message for the user about a list of names, to @out as a line. Does nothing if
+ * the list is empty. */
 void names_note_print(const struct names_note *note, struct buf *out);
 
 /* Return true while any image is being restored. During that time, an image that no node has is not

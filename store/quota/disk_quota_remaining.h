@@ -46,8 +46,8 @@ struct disk_balance {
 /* How a stack's usage compares with its quota. */
 enum disk_level {
     DISK_BELOW, /* there is room */
-    DISK_FULL, /* less than disk_room.margin is left */
-    DISK_OVER, /* the quota is exceeded */
+    DISK_FULL,  /* less than disk_room.margin is left */
+    DISK_OVER,  /* the quota is exceeded */
 };
 
 struct disk_amount {

@@ -2,11 +2,11 @@
 /*
  * quota_division - divide a quota among the nodes that run its tasks.
  *
- * A node gets what its tasks declare (their limits, or else their reservations), or for memory what they use if that is more. The rest is
- * divided in proportion to each node's number of tasks without a limit. Every node works this out
- * from the same state, so the parts add up to at most the quota. Nodes see a new state at different
- * times, so a node must also claim its memory in the state before it uses it (change_quota_claim).
- * The result of that claim is the node's "grant".
+ * A node gets what its tasks declare (their limits, or else their reservations), or for memory what
+ * they use if that is more. The rest is divided in proportion to each node's number of tasks
+ * without a limit. Every node works this out from the same state, so the parts add up to at most
+ * the quota. Nodes see a new state at different times, so a node must also claim its memory in the
+ * state before it uses it (change_quota_claim). The result of that claim is the node's "grant".
  */
 #ifndef WHERRY_STORE_QUOTA_QUOTA_DIVISION_H
 #define WHERRY_STORE_QUOTA_QUOTA_DIVISION_H
@@ -23,8 +23,9 @@ enum {
 /* One of the parties, such as a node, among which an amount is divided. */
 struct quota_sharer {
     int64_t declared; /* the sum of the limits or reservations of the party's tasks */
-    int64_t used; /* what those tasks use now */
-    /* The number of tasks, each multiplied by its weight. A task of a git preview weighs less than other tasks. */
+    int64_t used;     /* what those tasks use now */
+    /* The number of tasks, each multiplied by its weight. A task of a git preview weighs less than
+     * other tasks. */
     int64_t tasks;
     int64_t unlimited; /* the part of @tasks that has no limit */
     int64_t part;      /* what the party gets; set by quota_divide() */

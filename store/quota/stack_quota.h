@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stack_quota - the row and changes for a quota, which limits what a stack, or all stacks of an API token together, may use.
+ * stack_quota - the row and changes for a quota, which limits what a stack, or all stacks of an API
+ * token together, may use.
  *
  * A quota names its stacks, so it can be set before they exist, and it outlives them and its token.
  * quota_scope.h finds the quotas of a stack, quota_demand.h says what fits into them, and
@@ -38,8 +39,8 @@ struct quota_amounts {
     int64_t networks FIELD(.since = 11);
     int64_t volumes FIELD(.since = 11);
     int64_t secrets_bytes FIELD(.since = 11); /* of secrets and configs */
-    int64_t ports FIELD(.since = 11); /* published ports */
-    int64_t hosts FIELD(.since = 11); /* host names of the ingress */
+    int64_t ports FIELD(.since = 11);         /* published ports */
+    int64_t hosts FIELD(.since = 11);         /* host names of the ingress */
     int64_t services FIELD(.since = 11);
 } RECORD(quota_amounts);
 

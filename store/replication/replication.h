@@ -2,9 +2,10 @@
 /*
  * replication - the rules for which node may write to a volume that has two copies.
  *
- * DRBD, the kernel's replicated block device, moves the data. The volume's row in the cluster state decides which copy is the primary, and whether the second copy is
- * current. The invariant is that a current copy has every acknowledged write, unless its node has
- * crashed since, which that node can tell. No rule depends on a clock:
+ * DRBD, the kernel's replicated block device, moves the data. The volume's row in the cluster state
+ * decides which copy is the primary, and whether the second copy is current. The invariant is that
+ * a current copy has every acknowledged write, unless its node has crashed since, which that node
+ * can tell. No rule depends on a clock:
  *
  *  1. A write is acknowledged when both copies have it. A primary that loses its peer freezes.
  *  2. The frozen primary continues only after ALONE is committed. In a network partition, ALONE
@@ -33,7 +34,9 @@
  * each rule. Pure functions; any thread.
  *
  * Words such as ALONE and PROMOTE are the operations of enum copy_operation (replication_state.h).
- * A volume's home is the node of its primary copy. A conversion turns an ordinary volume into one with two copies, or back. A handover makes the second copy the primary. The generation is a counter in the row that changes to the copies raise.
+ * A volume's home is the node of its primary copy. A conversion turns an ordinary volume into one
+ * with two copies, or back. A handover makes the second copy the primary. The generation is a
+ * counter in the row that changes to the copies raise.
  */
 #ifndef WHERRY_STORE_REPLICATION_REPLICATION_H
 #define WHERRY_STORE_REPLICATION_REPLICATION_H

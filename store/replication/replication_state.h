@@ -24,7 +24,7 @@ enum replication_phase {
     REPLICATION_CREATING,  /* tasks wait for the new file system */
     REPLICATION_PREPARING, /* the copies are set up while tasks still use the directory */
     REPLICATION_FILLING,   /* tasks are stopped, and the directory is copied in */
-    REPLICATION_ACTIVE, /* normal operation: tasks use the primary copy */
+    REPLICATION_ACTIVE,    /* normal operation: tasks use the primary copy */
     REPLICATION_EMPTYING,  /* tasks are stopped, and the files are copied out */
     REPLICATION_CLEANUP,   /* the directory has the data again, and the copies are deleted */
     REPLICATION_REMOVING,  /* the copies are deleted, and then the row */
@@ -32,7 +32,7 @@ enum replication_phase {
 } WORDS(replication_phase);
 
 enum copy_state {
-    COPY_BEHIND, /* the copy may lack acknowledged writes */
+    COPY_BEHIND,  /* the copy may lack acknowledged writes */
     COPY_SYNCED,  /* the copy's node has seen it up to date; the primary has yet to agree */
     COPY_CURRENT, /* the copy has every acknowledged write */
 } WORDS(copy_state);
@@ -138,10 +138,10 @@ enum copy_operation {
 struct change_copy {
     int64_t volume_id;
     enum copy_operation operation FIELD(.newer = COPY_OP_STAMP, .newer_since = 11);
-    int64_t node_id; /* the node whose copy the change is about */
-    int64_t copy_id; /* that copy's volume_copy.id */
-    int64_t generation; /* the replication.generation that the sender saw */
-    int64_t number; /* an argument whose meaning depends on @operation */
+    int64_t node_id;           /* the node whose copy the change is about */
+    int64_t copy_id;           /* that copy's volume_copy.id */
+    int64_t generation;        /* the replication.generation that the sender saw */
+    int64_t number;            /* an argument whose meaning depends on @operation */
     struct volume_copy report; /* the copy's state, for the operations that mention it */
 } RECORD(change_copy);
 

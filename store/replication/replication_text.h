@@ -2,7 +2,9 @@
 /*
  * replication_text - describe the state of a replicated volume for users and scripts.
  *
- * "current", "catching up" and "behind" describe the second copy. "converting" means that the number of copies is changing, and "switching" that the second copy is becoming the primary. "undecided" means that a user has to choose the copy to use. Pure functions; any thread.
+ * "current", "catching up" and "behind" describe the second copy. "converting" means that the
+ * number of copies is changing, and "switching" that the second copy is becoming the primary.
+ * "undecided" means that a user has to choose the copy to use. Pure functions; any thread.
  */
 #ifndef WHERRY_STORE_REPLICATION_REPLICATION_TEXT_H
 #define WHERRY_STORE_REPLICATION_REPLICATION_TEXT_H

@@ -3,10 +3,12 @@
  * sealed_values - a table of all kinds of values in the state that are encrypted ("sealed") with
  * the cluster key.
  *
- * A rotation of the key and a restore both walk this table, so a new kind of value needs only an entry here, and a list in struct change_key_set. The CA's key and the unlock key are not in the table,
- * because they are part of struct cluster_keys.
+ * A rotation of the key and a restore both walk this table, so a new kind of value needs only an
+ * entry here, and a list in struct change_key_set. The CA's key and the unlock key are not in the
+ * table, because they are part of struct cluster_keys.
  *
- * Below, a "row" is the row of the cluster state that contains a value. A value is "bound" to a label and a name: it can be decrypted only together with them. Pure.
+ * Below, a "row" is the row of the cluster state that contains a value. A value is "bound" to a
+ * label and a name: it can be decrypted only together with them. Pure.
  */
 #ifndef WHERRY_STORE_SECRET_SEALED_VALUES_H
 #define WHERRY_STORE_SECRET_SEALED_VALUES_H

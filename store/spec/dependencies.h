@@ -8,7 +8,8 @@
  * make only the migration depend on the database. The migration has ended by the next stop or
  * restart, so it cannot keep the order by itself.
  *
- * The code calls the list of dependencies the service's "needs". Pure, except that needs_read() is for the store's thread.
+ * The code calls the list of dependencies the service's "needs". Pure, except that needs_read() is
+ * for the store's thread.
  */
 #ifndef WHERRY_STORE_SPEC_DEPENDENCIES_H
 #define WHERRY_STORE_SPEC_DEPENDENCIES_H

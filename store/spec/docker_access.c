@@ -57,7 +57,8 @@ int docker_access_check_level(struct store *store, struct err *err)
     if (!store || store_level(store) >= DOCKER_ACCESS_LEVEL)
         return 0;
     return err_set(err, ERR_UNSUPPORTED,
-                   "choosing viewer or admin access to the Docker socket requires Wherry 0.10 or later on all nodes");
+                   "choosing viewer or admin access to the Docker socket requires Wherry 0.10 or "
+                   "later on all nodes");
 }
 
 int docker_access_resolve(struct store *store, struct spec *spec, struct err *err)

@@ -21,7 +21,10 @@ int lifecycle_validate(const struct spec *spec, const char *object, struct err *
     if (life->awaited_hooks_n > DEPLOY_HOOKS_MAX ||
         !are_names(life->awaited_hooks, life->awaited_hooks_n) ||
         !are_names(life->ready_with, life->ready_with_n))
-        return err_set(err, ERR_INVALID, "%s: a sidecar in 'ready-with' or a deploy hook that the service waits for has an invalid name, or there are too many hooks", object);
+        return err_set(err, ERR_INVALID,
+                       "%s: a sidecar in 'ready-with' or a deploy hook that the service waits for "
+                       "has an invalid name, or there are too many hooks",
+                       object);
     for (size_t i = 0; i < life->early_sidecars_n; i++) {
         const struct early_sidecar *early = &life->early_sidecars[i];
         if (!are_names(&early->service, 1) || spec_early_sidecar(spec, early->service) != early)

@@ -4,7 +4,8 @@
  * and rollout behavior. Pure functions; any thread.
  *
  * A deploy hook is a job that runs before or after the other services of a deploy, like a Helm
- * hook. An early sidecar starts before the service that it belongs to, and stops after that service. In the functions below, @host is the spec of the service that a sidecar belongs to.
+ * hook. An early sidecar starts before the service that it belongs to, and stops after that
+ * service. In the functions below, @host is the spec of the service that a sidecar belongs to.
  */
 #ifndef WHERRY_STORE_SPEC_LIFECYCLE_H
 #define WHERRY_STORE_SPEC_LIFECYCLE_H

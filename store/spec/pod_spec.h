@@ -2,10 +2,11 @@
 /*
  * pod_spec - a task's init containers and scratch directories. Part of model.h.
  *
- * An init container runs to completion before the task's main container starts, as in a Kubernetes pod. Compose files list them under pre_start. The init containers of a task are its steps, numbered from 1; step 0 is the main container. The
- * mounts of a step are in the lists of the service's spec, marked with the step's number. So
- * placement, permissions and backups cover those mounts without knowing about steps. pre_start.h
- * has the functions.
+ * An init container runs to completion before the task's main container starts, as in a Kubernetes
+ * pod. Compose files list them under pre_start. The init containers of a task are its steps,
+ * numbered from 1; step 0 is the main container. The mounts of a step are in the lists of the
+ * service's spec, marked with the step's number. So placement, permissions and backups cover those
+ * mounts without knowing about steps. pre_start.h has the functions.
  */
 #ifndef WHERRY_STORE_SPEC_POD_SPEC_H
 #define WHERRY_STORE_SPEC_POD_SPEC_H

@@ -4,9 +4,10 @@
  *
  * Every node gets its own copy of a file such as ./conf.json. Most such files are mounted writable
  * but never written, and their tasks can run anywhere. Once a node reports a change to its copy
- * (node/task/storage/watch_project_files.h), the node becomes a "home" of that file: the tasks that mount
- * it are tied to that node, as with a host path. The homes are in a host_path row named
- * "STACK:./conf.json". A home applies only to one deployed version of the file, since a new version replaces the copy. The functions call a changed file a "written file".
+ * (node/task/storage/watch_project_files.h), the node becomes a "home" of that file: the tasks that
+ * mount it are tied to that node, as with a host path. The homes are in a host_path row named
+ * "STACK:./conf.json". A home applies only to one deployed version of the file, since a new version
+ * replaces the copy. The functions call a changed file a "written file".
  *
  * Pure functions; any thread.
  */

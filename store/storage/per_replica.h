@@ -3,8 +3,10 @@
  * per_replica - tell the per-replica volumes of a stateful service (stateful.h) from the other
  * volumes of a slot (slot_data.h).
  *
- * A slot is one replica's position in a service; it stays when its task is replaced. A slot has two kinds of volumes: the named per-replica volumes, like the volumeClaimTemplates of a StatefulSet, and anonymous volumes. Each is identified by a "target" in slot_copy.targets. The target of a per-replica volume is
- * its name. The target of any other volume is its path in the container.
+ * A slot is one replica's position in a service; it stays when its task is replaced. A slot has two
+ * kinds of volumes: the named per-replica volumes, like the volumeClaimTemplates of a StatefulSet,
+ * and anonymous volumes. Each is identified by a "target" in slot_copy.targets. The target of a
+ * per-replica volume is its name. The target of any other volume is its path in the container.
  *
  * Pure functions; any thread.
  */

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * slot_data - record which node holds the "slot volumes" of each replica: its anonymous volumes, the VOLUMEs of its image, and its per-replica volumes (per_replica.h).
+ * slot_data - record which node holds the "slot volumes" of each replica: its anonymous volumes,
+ * the VOLUMEs of its image, and its per-replica volumes (per_replica.h).
  *
- * A slot is one replica's position in a service; it stays when its task is replaced. Each slot with such volumes has one row, a struct slot_data. A generation is one set of the slot's volumes, and struct slot_copy describes it. A task claims the row when its node reports which generation it
+ * A slot is one replica's position in a service; it stays when its task is replaced. Each slot with
+ * such volumes has one row, a struct slot_data. A generation is one set of the slot's volumes, and
+ * struct slot_copy describes it. A task claims the row when its node reports which generation it
  * uses (struct change_slot_claim).
  *
  * Only a node knows an image's VOLUMEs, so the row is written when a task claims it

@@ -28,8 +28,9 @@ struct moving_services {
 } RECORD(moving_services);
 
 /*
- * Fill @ret with the services that have to run where @volume is: those that mount it, and those that share a network, PID or IPC namespace with one of them (spec_beside()). Global services stay where they are.
- * Free @ret with record_release().
+ * Fill @ret with the services that have to run where @volume is: those that mount it, and those
+ * that share a network, PID or IPC namespace with one of them (spec_beside()). Global services stay
+ * where they are. Free @ret with record_release().
  */
 void volume_move_services(struct store *store, const char *volume, struct moving_services *ret);
 

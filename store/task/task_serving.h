@@ -3,9 +3,11 @@
  * task_serving - whether a task can take requests, as far as its node can tell.
  *
  * If the task has a health check, the check decides. Otherwise the task must listen on its
- * published and ingress ports. Many programs never open some of these ports, so a task is compared with the task that it replaces.
+ * published and ingress ports. Many programs never open some of these ports, so a task is compared
+ * with the task that it replaces.
  *
- * "Healthy" means task_is_healthy(): the task runs, and either passes its health check or has none. Pure functions.
+ * "Healthy" means task_is_healthy(): the task runs, and either passes its health check or has none.
+ * Pure functions.
  */
 #ifndef WHERRY_STORE_TASK_TASK_SERVING_H
 #define WHERRY_STORE_TASK_TASK_SERVING_H
@@ -17,8 +19,9 @@ enum {
     TASK_STEADY_MS = 700,  /* how long a task without a health check must run to count as started */
 };
 
-/* Return the point in time from which the healthy @task counts as started, because its program has not exited at once: TASK_STEADY_MS after it began to run. If the task has a health check, the result is 1, which
- * is always in the past. */
+/* Return the point in time from which the healthy @task counts as started, because its program has
+ * not exited at once: TASK_STEADY_MS after it began to run. If the task has a health check, the
+ * result is 1, which is always in the past. */
 int64_t task_steady_ms(const struct task *task);
 
 /* Return true if new requests may be sent to @task: it runs, and is not about to stop. */

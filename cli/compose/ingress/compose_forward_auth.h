@@ -3,7 +3,9 @@
  * compose_forward_auth - read the single sign-on settings of an ingress route, from the route's
  * "forward-auth" key or from the URL in Traefik's forwardauth label.
  *
- * A route is one host and path that the ingress (the cluster's reverse proxy) serves. With forward authentication, the ingress asks another service, such as Authelia, whether to let a request through.
+ * A route is one host and path that the ingress (the cluster's reverse proxy) serves. With forward
+ * authentication, the ingress asks another service, such as Authelia, whether to let a request
+ * through.
  */
 #ifndef WHERRY_CLI_COMPOSE_INGRESS_COMPOSE_FORWARD_AUTH_H
 #define WHERRY_CLI_COMPOSE_INGRESS_COMPOSE_FORWARD_AUTH_H

@@ -267,7 +267,8 @@ static void read_x_ports(struct reader *r, const struct compose_draft *draft,
             read_short(r, draft, item);
         else
             compose_warn(r, item,
-                         "this entry is not published; write web addresses as shop.example.com:8000/https, and list other ports under ports:");
+                         "this entry is not published; write web addresses as "
+                         "shop.example.com:8000/https, and list other ports under ports:");
     }
 }
 
@@ -291,7 +292,8 @@ static void read_service(struct reader *r, const struct compose_draft *draft,
         read_x_ports(r, draft, x_ports);
     } else if (x_ports && !foreign->x_ports_known) {
         compose_warn(r, x_ports,
-                     "is ignored; to serve these addresses, add 'x-wherry: {uncloud-ports: true}' at the top level; set it to false to hide this warning");
+                     "is ignored; to serve these addresses, add 'x-wherry: {uncloud-ports: true}' "
+                     "at the top level; set it to false to hide this warning");
         foreign->x_ports_known = true;
     }
     compose_leave(r, before);

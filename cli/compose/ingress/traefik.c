@@ -204,10 +204,10 @@ static void add_entry(struct reader *r, const struct entries *all, const struct 
         if (entry->https || !other->https)
             continue;
         if (!alike)
-            compose_warn(
-                r, traefik_place(r, entry->rule),
-                "%.150s: this HTTP router is ignored and its requests are redirected to HTTPS, because it differs from the HTTPS router for the same address",
-                entry->rule.key);
+            compose_warn(r, traefik_place(r, entry->rule),
+                         "%.150s: this HTTP router is ignored and its requests are redirected to "
+                         "HTTPS, because it differs from the HTTPS router for the same address",
+                         entry->rule.key);
         return;
     }
     route.tls = secure ? ROUTE_TLS_ACME : ROUTE_TLS_NONE;
@@ -240,7 +240,8 @@ void traefik_mention(struct reader *r)
             rule = traefik_find(&r->drafts[i], ROUTERS "*.rule");
     }
     if (rule.key)
-        compose_warn(r, traefik_place(r, rule),
-                     "Traefik labels are ignored; to use them, add 'x-wherry: {traefik-labels: true}' at "
-                     "the top level; set it to false to hide this warning");
+        compose_warn(
+            r, traefik_place(r, rule),
+            "Traefik labels are ignored; to use them, add 'x-wherry: {traefik-labels: true}' at "
+            "the top level; set it to false to hide this warning");
 }

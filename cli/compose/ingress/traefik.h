@@ -2,7 +2,9 @@
 /*
  * traefik - make ingress routes from the labels that Traefik v2 and v3 read from Docker and Swarm.
  *
- * A route is one host and path that the ingress (the cluster's reverse proxy) sends to a service. In Traefik's terms, a router has a rule that matches hosts and paths, and a list of middlewares that check or change its requests.
+ * A route is one host and path that the ingress (the cluster's reverse proxy) sends to a service.
+ * In Traefik's terms, a router has a rule that matches hosts and paths, and a list of middlewares
+ * that check or change its requests.
  *
  * The labels are used only if the Compose file has "x-wherry: {traefik-labels: true}", so a stack
  * that runs its own proxy can keep them as plain labels. With that setting, each label is either

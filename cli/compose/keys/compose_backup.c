@@ -50,7 +50,8 @@ static void read_command(struct reader *r, const struct yaml *value, char ***wor
     bool is_list = value->kind == YAML_LIST;
     size_t count = is_list ? value->n : 1;
     if (count == 0 || count > COMPOSE_WORDS_MAX) {
-        compose_error(r, value, "must be a command, as a string or a list of 1 to %d items", COMPOSE_WORDS_MAX);
+        compose_error(r, value, "must be a command, as a string or a list of 1 to %d items",
+                      COMPOSE_WORDS_MAX);
         return;
     }
     if (!is_list) {

@@ -3,7 +3,8 @@
  * compose_lifecycle - read the x-wherry keys for deploy hooks, start order
  * (store/spec/lifecycle_spec.h) and restart delays.
  *
- * A sidecar (x-wherry.sidecar) is a service that shares another service's network and runs beside each of its tasks, like a second container in a Kubernetes pod.
+ * A sidecar (x-wherry.sidecar) is a service that shares another service's network and runs beside
+ * each of its tasks, like a second container in a Kubernetes pod.
  *
  * In each function, @object or @draft is the struct compose_draft of the service being read.
  */

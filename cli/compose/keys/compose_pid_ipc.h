@@ -5,9 +5,10 @@
 
 struct reader;
 
-/* Record in each service's spec its "partners": the services or containers whose PID and IPC namespaces it joins. Call it once all services
- * and their network_mode are read. A value that cannot be honored is ignored with a warning, never
- * an error, because released versions accept any name. */
+/* Record in each service's spec its "partners": the services or containers whose PID and IPC
+ * namespaces it joins. Call it once all services and their network_mode are read. A value that
+ * cannot be honored is ignored with a warning, never an error, because released versions accept any
+ * name. */
 void compose_settle_partners(struct reader *r);
 
 #endif

@@ -57,7 +57,8 @@ static void read_parents(struct kube *k, const struct yaml *parents, struct kube
         const struct kube_object *gateway =
             find_gateway(k, namespace ? namespace : route->object->namespace, name);
         if (!kube_matches(str_or_empty(kube_text(k, parent, "kind")), " Gateway *ListenerSet"))
-            kube_error(k, parent, "the parent must be a Gateway: routes for a service mesh are not supported");
+            kube_error(k, parent,
+                       "the parent must be a Gateway: routes for a service mesh are not supported");
         kube_route_note_class(route, parent, name);
         kube_route_note_class(route, parent, section);
         is_public |= route->private_at != parent;

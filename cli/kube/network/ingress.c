@@ -87,7 +87,9 @@ static bool read_path(const struct ingress *in, const struct yaml *at, struct ku
     route->strip = str_equal(rewrite, prefix_forms[form].rewrite);
     if (!route->strip)
         kube_error(in->k, in->notes.rewrite,
-                   "this rewrite is not supported: Wherry can only strip the path '%.64s' from requests, as the target /$2 does for the path /app(/|$)(.*)", path);
+                   "this rewrite is not supported: Wherry can only strip the path '%.64s' from "
+                   "requests, as the target /$2 does for the path /app(/|$)(.*)",
+                   path);
     return route->strip;
 }
 

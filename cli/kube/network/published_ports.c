@@ -60,7 +60,7 @@ static void publish(struct publishing *p, const struct yaml *at, struct publishe
     if (other) {
         kube_warn(k, at,
                   "port %" PRId64 " is already published for %s, so this Service is published on a "
-                                  "free port from 30000 on",
+                  "free port from 30000 on",
                   port.port, other->pod->name);
         port.port = 0;
     }
@@ -107,7 +107,8 @@ static void publish_own_port(struct publishing *p, const struct kube_service *se
             return;
         kube_warn(
             p->k, port->at,
-            "Wherry's HTTP ingress needs port %" PRId64 ", so this Service port is published %s", port->port,
+            "Wherry's HTTP ingress needs port %" PRId64 ", so this Service port is published %s",
+            port->port,
             has_node_port ? "only on its nodePort"
                           : "on a free port from 30000 on; set nodePort to choose the number, "
                             "or add an Ingress");

@@ -80,7 +80,8 @@ static bool selects(struct kube *k, const struct yaml *selector, const struct ku
     }
     if (replica && (pod->replicas > 1 || !is_first))
         kube_error(k, replica,
-                   "a Service for one replica of a StatefulSet is not supported; use a headless Service, and connect to POD-NAME.SERVICE-NAME");
+                   "a Service for one replica of a StatefulSet is not supported; use a headless "
+                   "Service, and connect to POD-NAME.SERVICE-NAME");
     return true;
 }
 

@@ -144,7 +144,8 @@ static bool may_translate(struct naming *n, const struct kube_service *service,
     const struct claim *other = find_conflict(n, service, pod);
     if (pod->host_network || kube_pod_is_job(pod)) {
         kube_warn(n->k, port->at,
-                  "is not forwarded to its targetPort, which Wherry cannot do for %s: clients that use the Service's name "
+                  "is not forwarded to its targetPort, which Wherry cannot do for %s: clients that "
+                  "use the Service's name "
                   "must connect to "
                   "port %" PRId64,
                   pod->host_network ? "hostNetwork" : "a job", kube_service_target(port, pod));

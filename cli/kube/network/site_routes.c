@@ -98,7 +98,8 @@ const struct kube_service_port *kube_backend_port(struct kube_sites *sites,
         return NULL;
     if (!service || service->pods_n == 0) {
         kube_error(k, backend->at,
-                   "cannot use this backend: Service %.64s %s; name a Service that selects a workload, and deploy both together with this object",
+                   "cannot use this backend: Service %.64s %s; name a Service that selects a "
+                   "workload, and deploy both together with this object",
                    backend->name,
                    !service                ? "is not in this input"
                    : service->has_selector ? "selects no workload that has its ports"
@@ -275,7 +276,8 @@ static bool settle_rivals(struct kube_sites *sites, struct kube_route *route, do
         route->http |= r->http && !r->to_https;
         if (is_first && !has_twin(sites, r, route))
             kube_error(sites->k, r->at,
-                       "conflicts with %s %s, which also serves %.100s%.100s, with another backend or other access rules",
+                       "conflicts with %s %s, which also serves %.100s%.100s, with another backend "
+                       "or other access rules",
                        route->object->kind, route->object->name, r->host, r->path);
     }
     return true;
@@ -331,7 +333,9 @@ static void put_guard(struct kube_sites *sites, struct kube_route *route, struct
             kube_words_add(sites->k, &guard.allow, private_ranges[i]);
         if (route->private_at != sites->warned_at)
             kube_warn(sites->k, route->private_at,
-                      "only clients with private addresses are allowed, because the name of this class, Gateway or entry point suggests a private network, and Wherry has one ingress for all sites");
+                      "only clients with private addresses are allowed, because the name of this "
+                      "class, Gateway or entry point suggests a private network, and Wherry has "
+                      "one ingress for all sites");
         sites->warned_at = route->private_at;
     }
     kube_guard_put(sites->k, &guard, map);

@@ -29,7 +29,8 @@ struct kube_guard {
      * are unused. */
     const char *auth_service;
     int64_t auth_port;
-    /* The path to request from that service, and "authelia" or "authentik" if it is one of those products. Both may be NULL. */
+    /* The path to request from that service, and "authelia" or "authentik" if it is one of those
+     * products. Both may be NULL. */
     const char *auth_path, *auth_provider;
     struct kube_words auth_headers; /* headers copied from the auth service's reply */
 };
@@ -66,9 +67,9 @@ struct kube_route {
     int64_t timeout_s, rate_limit, max_body;
 
     const struct kube_pod *pod; /* the workload that gets the requests; NULL if it only redirects */
-    int64_t port; /* the container port of @pod */
-    double share;            /* this backend's share of the requests that match @rule */
-    const struct yaml *rule; /* the rule in the manifest that the route comes from */
+    int64_t port;               /* the container port of @pod */
+    double share;               /* this backend's share of the requests that match @rule */
+    const struct yaml *rule;    /* the rule in the manifest that the route comes from */
 };
 
 /* The routes that have been collected from all objects so far. */
@@ -87,7 +88,7 @@ struct kube_backend {
     const struct yaml *at;
     const char *namespace, *name;
     const char *port; /* a number or a name; NULL: use the Service's only port */
-    double weight; /* its share of a rule's requests, relative to the rule's other backends */
+    double weight;    /* its share of a rule's requests, relative to the rule's other backends */
 };
 
 /* Append @word to @words. Copies of the struct that were made earlier do not change. */

@@ -105,7 +105,8 @@ static void require_presence(struct workload *w, const struct yaml *at, const ch
         return;
     if (!is_role(key))
         kube_warn(w->k, at,
-                  "Wherry cannot test whether a label exists, so it tests for %.100s=true; a node with another value counts as not having the label",
+                  "Wherry cannot test whether a label exists, so it tests for %.100s=true; a node "
+                  "with another value counts as not having the label",
                   key);
     constrain(w, at, key, present, "true");
 }

@@ -2,8 +2,10 @@
 /*
  * workload - the types and helpers for translating Kubernetes workloads and their pods.
  *
- * A workload is an object that runs pods, such as a Deployment or a Job. It becomes one Compose service for its main container. Each further container (a sidecar) becomes a service that shares the main service's network, and each init container becomes an entry in the
- * main service's pre_start list.
+ * A workload is an object that runs pods, such as a Deployment or a Job. It becomes one Compose
+ * service for its main container. Each further container (a sidecar) becomes a service that shares
+ * the main service's network, and each init container becomes an entry in the main service's
+ * pre_start list.
  *
  * Mistakes are reported with kube_error(), and the translation goes on. Fields that are never
  * marked as read get a warning at the end (kube_reader.h). All memory belongs to the struct kube.
@@ -64,7 +66,8 @@ struct workload {
 };
 
 enum container_role {
-    /* The pod's default-container. Without that annotation, it is the first container that writes to a claim, else the first with a readiness probe, else the first. */
+    /* The pod's default-container. Without that annotation, it is the first container that writes
+     * to a claim, else the first with a readiness probe, else the first. */
     ROLE_MAIN,
     ROLE_SIDECAR, /* any other container that keeps running */
     ROLE_INIT,    /* an init container that runs to completion */

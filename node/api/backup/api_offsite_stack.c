@@ -184,7 +184,8 @@ static int check_volumes_unused(struct restoring *w)
         for (const struct service *s = users; n > 0 && s < users + n; s++)
             if (offsite_restore_is_mounted(&row, s->stack, s->name, 0, &s->spec))
                 err_set_reason(&w->err, ERR_EXISTS, REASON_IN_USE, row.destination,
-                               "cannot restore into volume %.100s, which %.40s.%.40s uses: choose another stack name with --as",
+                               "cannot restore into volume %.100s, which %.40s.%.40s uses: choose "
+                               "another stack name with --as",
                                row.destination, s->stack, s->name);
         record_free_list(&service_type, users, n);
     }

@@ -8,8 +8,8 @@
 
 #include "node/api/api.h"
 
-/* Propose @change (an action on a container, such as start or stop), which is borrowed, and answer @c when the container's node has carried it
- * out. */
+/* Propose @change (an action on a container, such as start or stop), which is borrowed, and answer
+ * @c when the container's node has carried it out. */
 void docker_run_act(struct api_call *c, const struct change_solo_act *change);
 
 /* Complete the @spec of a new container: set its id, name and host name, and pin it to a node if

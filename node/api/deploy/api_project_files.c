@@ -381,7 +381,8 @@ void api_files_compare(struct api_call *c, const void *request)
     struct work *w = work_new(c, r);
     if (!fileset_is_digest(r->digest) || r->parts_n > FILES_PARTS_MAX)
         err_set(&w->err, ERR_INVALID,
-                "cannot compare the project's files with the deployed ones: their digest is invalid, or too many mounts use them (limit %d)",
+                "cannot compare the project's files with the deployed ones: their digest is "
+                "invalid, or too many mounts use them (limit %d)",
                 FILES_PARTS_MAX);
     else if (*volume && (store_find(d->store, TABLE_VOLUME, volume, &w->volume) < 0 ||
                          !volume_may_be_of_stack(d->store, &w->volume, stack) ||

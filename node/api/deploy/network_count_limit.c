@@ -105,7 +105,8 @@ static int check_deployed(struct store *store, const struct deploy_request *requ
         count(store, request, s->stack, &s->spec, &after);
         if (after.addresses > before.addresses && after.addresses > NETWORK_ENDPOINT_ADDRESSES)
             rv = err_set(err, ERR_INVALID,
-                         "cannot turn IPv6 on for the stack's networks: each container of a deployed service in them would need %zu IP addresses (limit %d)",
+                         "cannot turn IPv6 on for the stack's networks: each container of a "
+                         "deployed service in them would need %zu IP addresses (limit %d)",
                          after.addresses, NETWORK_ENDPOINT_ADDRESSES);
     }
     record_free_list(&service_type, services, n);

@@ -2,7 +2,8 @@
 /*
  * network_count_limit - refuses a container with more networks than a node can connect it to.
  *
- * What is limited is the container's IP addresses: one for each network, and another for each network with IPv6. Macvlan networks have a limit of their own.
+ * What is limited is the container's IP addresses: one for each network, and another for each
+ * network with IPv6. Macvlan networks have a limit of their own.
  *
  * The limit is checked by the node that receives the API call, not when the change is applied.
  * Existing Raft logs may contain services over the limit, and must replay with the same result.

@@ -31,7 +31,8 @@ static int resolve(const struct service *services, size_t n, const struct caller
             continue;
         if (host)
             return err_set(err, ERR_INVALID,
-                           "network_mode is ambiguous: stacks %.40s and %.40s both have a container named %.40s; rename one",
+                           "network_mode is ambiguous: stacks %.40s and %.40s both have a "
+                           "container named %.40s; rename one",
                            host->stack, s->stack, name);
         host = s;
     }

@@ -116,7 +116,10 @@ void api_storage_survey(struct api_call *c, const void *request)
     if (!c->daemon->runtime)
         api_fail_with(c, ERR_UNSUPPORTED, "%s is a witness and has no volumes", c->daemon->name);
     else if (r->images_n > NAMES_MAX || r->volumes_n > NAMES_MAX)
-        api_fail_with(c, ERR_TOOBIG, "cannot check this node's storage for the deploy: too many images or volumes in one request (limit %d)", NAMES_MAX);
+        api_fail_with(c, ERR_TOOBIG,
+                      "cannot check this node's storage for the deploy: too many images or volumes "
+                      "in one request (limit %d)",
+                      NAMES_MAX);
     else
         survey_here(
             mem_copy(&(struct question){.daemon = c->daemon, .call = c}, sizeof(struct question)),

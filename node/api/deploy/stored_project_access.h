@@ -24,9 +24,11 @@ void stored_files_seal(struct daemon *d, const struct deploy_request *request,
 void stored_files_describe(struct api_call *c, const struct stack *stack,
                            struct pasted_source *source);
 
-/* Decrypt the stored project of the stack that order->request names into order->stored, and set order->project. @order is the request for the child process that applies an edit from the web UI, and owns both. Fails with ERR_NOTFOUND for an unknown stack, ERR_CONFLICT if
- * the stack was deployed again after the request's revision, and ERR_DENIED if only admins may read
- * the project. */
+/* Decrypt the stored project of the stack that order->request names into order->stored, and set
+ * order->project. @order is the request for the child process that applies an edit from the web UI,
+ * and owns both. Fails with ERR_NOTFOUND for an unknown stack, ERR_CONFLICT if the stack was
+ * deployed again after the request's revision, and ERR_DENIED if only admins may read the project.
+ */
 int stored_files_open(struct api_call *c, struct pasted_order *order, struct err *err);
 
 #endif

@@ -157,10 +157,11 @@ void api_ingress_address(struct api_call *c, const void *request)
     for (; a.n < r->addresses_n; a.n++) {
         const char *given = str_or_empty(r->addresses[a.n]);
         if (a.n == ISSUER_ADDRESSES_MAX || !netip_parse(given, &a.list[a.n])) {
-            api_fail_with(c, ERR_INVALID,
-                          "invalid floating address '%.60s': expected up to %d IP addresses such as "
-                          "192.0.2.10, or 'off'",
-                          given, ISSUER_ADDRESSES_MAX);
+            api_fail_with(
+                c, ERR_INVALID,
+                "invalid floating address '%.60s': expected up to %d IP addresses such as "
+                "192.0.2.10, or 'off'",
+                given, ISSUER_ADDRESSES_MAX);
             return;
         }
         for (size_t i = 0; i < issuer.addresses_n; i++)

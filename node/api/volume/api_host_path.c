@@ -122,7 +122,8 @@ void api_path_check(struct api_call *c, const void *request)
 {
     const struct path_check_request *r = request;
     if (r->paths_n > CHECK_PATHS_MAX) {
-        api_fail_with(c, ERR_TOOBIG, "too many host paths to check in one request (limit %d)", CHECK_PATHS_MAX);
+        api_fail_with(c, ERR_TOOBIG, "too many host paths to check in one request (limit %d)",
+                      CHECK_PATHS_MAX);
         return;
     }
     struct checking *w = mem_alloc(1, sizeof(*w));

@@ -10,7 +10,8 @@
  * covers the gap. Each request that stays open counts as at least one request per second, so that
  * long downloads count as load. Pure functions; a zeroed meter is empty.
  *
- * A "question" lists the tasks whose CPU and request counters a node is to read (load_reading.h). A "sample" is the service's load between two rounds of answers.
+ * A "question" lists the tasks whose CPU and request counters a node is to read (load_reading.h). A
+ * "sample" is the service's load between two rounds of answers.
  */
 #ifndef WHERRY_NODE_AUTOMATION_AUTOSCALE_LOAD_METER_H
 #define WHERRY_NODE_AUTOMATION_AUTOSCALE_LOAD_METER_H

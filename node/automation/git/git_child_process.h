@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * git_child_process - one child process that the leader runs for a git source, together with the changes
- * that are proposed before and after it. Shared by the files of node/automation/git; loop thread.
+ * git_child_process - one child process that the leader runs for a git source, together with the
+ * changes that are proposed before and after it. Shared by the files of node/automation/git; loop
+ * thread.
  *
  * A "git source" is a repository that the cluster deploys from. A "preview" is a temporary stack
  * for one of its branches. A "row" is a record in the cluster state, and a "step" is one pass of
- * the loop in gitops.h. A "task" here is a struct git_task, which is one such child process, and not a service's container. To "propose" a change is to submit it to the Raft log.
+ * the loop in gitops.h. A "task" here is a struct git_task, which is one such child process, and
+ * not a service's container. To "propose" a change is to submit it to the Raft log.
  */
 #ifndef WHERRY_NODE_AUTOMATION_GIT_GIT_CHILD_PROCESS_H
 #define WHERRY_NODE_AUTOMATION_GIT_GIT_CHILD_PROCESS_H
@@ -32,7 +34,8 @@ struct git_task {
     bool is_yield;    /* the task runs no child, and only stops a preview to free quota */
 };
 
-/* When the work for the row @id (a git source or one of its stacks) is due next, by clock_boot_ms(). */
+/* When the work for the row @id (a git source or one of its stacks) is due next, by
+ * clock_boot_ms(). */
 struct git_due {
     int64_t id;
     int64_t at_ms;

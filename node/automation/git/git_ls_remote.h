@@ -10,8 +10,9 @@
 
 /* Parse @text, and set report->ref to the branch or tag to deploy, report->branches to the branches
  * that get a preview (a temporary stack of their own), and report->listing to a digest of both
- * fields. On failure set only report->problem. @report owns the results. It is a failure if the branch or tag of @settings is missing, so that
- * such a listing cannot remove previews. @row is the stack that the source deploys. */
+ * fields. On failure set only report->problem. @report owns the results. It is a failure if the
+ * branch or tag of @settings is missing, so that such a listing cannot remove previews. @row is the
+ * stack that the source deploys. */
 void git_listing_read(const char *text, const struct git_settings *settings,
                       const struct git_stack *row, struct change_git_report *report);
 

@@ -11,8 +11,8 @@
 #include "runtime/volume/volume.h"
 #include "store/offsite/offsite_host_paths.h"
 #include "store/replication/replication.h"
-#include "store/storage/storage.h"
 #include "store/storage/held_data_record.h"
+#include "store/storage/storage.h"
 
 int item_source_read(struct daemon *d, const struct offsite_item *item,
                      const struct offsite_run *good, struct item_source *ret, struct err *err)
@@ -72,7 +72,10 @@ static int locate(struct runtime *rt, struct item_source *s, struct err *err)
     if (is_disk(s))
         return mount_disk(rt, s, err);
     if (!key && *str_or_empty(s->volume.folder))
-        return err_set(err, ERR_UNSUPPORTED, "cannot back up the volume, because its data is in %s, which is not an ordinary data directory", s->volume.folder);
+        return err_set(err, ERR_UNSUPPORTED,
+                       "cannot back up the volume, because its data is in %s, which is not an "
+                       "ordinary data directory",
+                       s->volume.folder);
     s->path = storage_identity_path(rt, key ? key : s->item->storage);
     if (key && storage_identity_check(rt, &s->use, err) < 0)
         return err->code;
@@ -120,9 +123,9 @@ int item_source_open(struct runtime *rt, struct item_source *s, struct err *err)
     s->is_new =
         missing || (may_be_new && !directory_has_data(s->path, -1) && !has_held_data(rt, s));
     if (s->is_new && s->was_saved && is_disk(s))
-        return err_set_reason(
-            err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, s->item->item,
-            "the volume was not backed up, because its disk is empty now although an earlier backup has files from it");
+        return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, s->item->item,
+                              "the volume was not backed up, because its disk is empty now "
+                              "although an earlier backup has files from it");
     return 0;
 }
 

@@ -96,7 +96,8 @@ static int write_piece(struct output *o, const unsigned char *piece, size_t len,
         o->check_bytes += ROOM_CHECK_BYTES;
         if (volume_capture_room(o->dir, o->dump->reserve_bytes) < ROOM_CHECK_BYTES)
             return err_set(err, ERR_NOSPACE,
-                           "its output would fill this node's disk (%" PRId64 " MiB written so far): free some space",
+                           "its output would fill this node's disk (%" PRId64
+                           " MiB written so far): free some space",
                            *o->dump->bytes >> 20);
     }
     int rv = fd_write_all(o->file, piece, len);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * dump_tasks - finds the tasks on this node that write to a backed-up volume or path (an
- * "item"), and that can run its dump command. That command comes from a service's backup settings, and prints the content of a database. A struct agent is a task as its node runs it. Loop thread.
+ * "item"), and that can run its dump command. That command comes from a service's backup settings,
+ * and prints the content of a database. A struct agent is a task as its node runs it. Loop thread.
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_DUMP_TASKS_H
 #define WHERRY_NODE_BACKUP_OFFSITE_DUMP_TASKS_H

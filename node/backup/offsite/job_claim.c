@@ -384,7 +384,8 @@ struct claim *claim_adopt(struct daemon *d, const struct offsite_target *target,
     claim->index = job->running.index;
     claim->started_ms = job->running.started_ms;
     err_set_reason(&err, ERR_CANCELED, REASON_BACKUP_INTERRUPTED, NULL,
-                   "node %s was restarted or cut off from the cluster while the backup job ran", d->name);
+                   "node %s was restarted or cut off from the cluster while the backup job ran",
+                   d->name);
     claim_end(&claim->jobs[0], &err);
     return claim;
 }

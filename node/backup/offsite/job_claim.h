@@ -6,8 +6,10 @@
  *     BEGINNING ──► RUNNING ──all jobs ended──► CLEANING ──► REPORTING ──► done
  *         └──refused────────────────────────────────────────────────────────┘
  *
- * While a claim is RUNNING, the claim_ops of its kind do the work. CLEANING removes the temporary files, and REPORTING waits until every END has been applied. Everything runs on the loop thread, except that a claim_work_cb runs on a worker. While the worker runs, the loop changes
- * only the atomic and the private fields.
+ * While a claim is RUNNING, the claim_ops of its kind do the work. CLEANING removes the temporary
+ * files, and REPORTING waits until every END has been applied. Everything runs on the loop thread,
+ * except that a claim_work_cb runs on a worker. While the worker runs, the loop changes only the
+ * atomic and the private fields.
  *
  * No node assigns backup jobs. A node "claims" a job that is due by proposing BEGIN, which Raft
  * grants to one node at a time, and reports the result with END. The "kind" of a claim is its sort
@@ -32,8 +34,9 @@ typedef int (*claim_work_cb)(struct claim *claim, struct err *err);
 
 /* The functions that implement one kind of claim. */
 struct claim_ops {
-    /* Start the next piece of work (a claim_work_cb) with claim_run(), or end jobs with claim_end(). This is called after each piece with its @result. While no work runs, it is also called at each poll, with code
-     * 0. It must end all jobs once the claim is canceled. */
+    /* Start the next piece of work (a claim_work_cb) with claim_run(), or end jobs with
+     * claim_end(). This is called after each piece with its @result. While no work runs, it is also
+     * called at each poll, with code 0. It must end all jobs once the claim is canceled. */
     void (*step)(struct claim *claim, const struct err *result);
     /* Optional. Cancel the claim if it must not continue. This is called at each poll, even while
      * work runs. */

@@ -76,9 +76,10 @@ static struct damage_view damage_view_of(const struct claim *claim)
 static int check_intact(struct claim *claim, struct err *err)
 {
     if (claim->target.damaged)
-        return err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, claim->target.name,
-                              "the backup target is damaged, so nothing is deleted until 'wherry backup "
-                              "verify' passes: see 'wherry status'");
+        return err_set_reason(
+            err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, claim->target.name,
+            "the backup target is damaged, so nothing is deleted until 'wherry backup "
+            "verify' passes: see 'wherry status'");
     claim->jobs->step = "checking";
     if (list_snapshots(claim, false, err) < 0)
         return err->code;

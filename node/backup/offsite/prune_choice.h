@@ -18,7 +18,10 @@ struct prune_view {
     size_t snapshots_n;
 };
 
-/* Return true if @snapshot is this cluster's backup of an image, and nothing needs it any more. An image can have several snapshots. The newest is needed while a current service or any backed-up cluster state uses the image. An older one is needed only by a state that uses the image, and was backed up between that snapshot and the next. */
+/* Return true if @snapshot is this cluster's backup of an image, and nothing needs it any more. An
+ * image can have several snapshots. The newest is needed while a current service or any backed-up
+ * cluster state uses the image. An older one is needed only by a state that uses the image, and was
+ * backed up between that snapshot and the next. */
 bool prune_is_unused_image(const struct prune_view *view, const struct restic_snapshot *snapshot);
 
 /* True when the cluster should forget the backup job @job: what it backs up no longer exists, or

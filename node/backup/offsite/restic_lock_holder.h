@@ -3,9 +3,11 @@
  * restic_lock_holder - builds the host name that restic writes into its locks (the "holder"), and
  * uses it to tell whether a lock is stale.
  *
- * A "run" is one execution of a backup job. Before a node starts it, the node "claims" (reserves) the job in the cluster's state (job_claim.h). The holder names the cluster, the node and the run.
+ * A "run" is one execution of a backup job. Before a node starts it, the node "claims" (reserves)
+ * the job in the cluster's state (job_claim.h). The holder names the cluster, the node and the run.
  *
- * Work without a claim, such as a restore, has run index 0, so its locks stay until its node is removed or they are 30 minutes old.
+ * Work without a claim, such as a restore, has run index 0, so its locks stay until its node is
+ * removed or they are 30 minutes old.
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_RESTIC_LOCK_HOLDER_H
 #define WHERRY_NODE_BACKUP_OFFSITE_RESTIC_LOCK_HOLDER_H

@@ -44,7 +44,8 @@ static void note_lacking(struct saving *s, const struct offsite_image *image, co
 {
     bool matters = image->services_n > 0 && (image->is_unique || why->code != ERR_NOTFOUND);
     if (matters && s->lacking.code == 0)
-        err_set(&s->lacking, ERR_FAILED, "the cluster's state was backed up, but not %s of service %.60s: %s",
+        err_set(&s->lacking, ERR_FAILED,
+                "the cluster's state was backed up, but not %s of service %.60s: %s",
                 image->is_files ? "the mounted files" : "the image", image->services[0], why->msg);
 }
 

@@ -7,7 +7,8 @@
  *     saved_databases_report()    after it
  *     saved_databases_release()
  *
- * A struct saved_databases holds what was found in one volume, and tells restic which files to save. Blocking; any thread.
+ * A struct saved_databases holds what was found in one volume, and tells restic which files to
+ * save. Blocking; any thread.
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_SAVED_DATABASES_H
 #define WHERRY_NODE_BACKUP_OFFSITE_SAVED_DATABASES_H

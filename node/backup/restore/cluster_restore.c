@@ -187,13 +187,15 @@ static void explain_unreadable(const struct cluster_snapshots *choice,
         err_wrap(err, "read the backup from %s", when);
     else if (before)
         err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, NULL,
-                       "the backup of the cluster's state from %s is damaged; to restore the state from %s together with the newest backups of the volumes, add --at %.8s",
+                       "the backup of the cluster's state from %s is damaged; to restore the state "
+                       "from %s together with the newest backups of the volumes, add --at %.8s",
                        when, cluster_snapshots_time(before->time_ms, earlier), before->id);
     else
-        err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, NULL,
-                       "the backup of the cluster's state from %s is damaged, and there is no older one "
-                       "(%.120s)",
-                       when, cause.msg);
+        err_set_reason(
+            err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, NULL,
+            "the backup of the cluster's state from %s is damaged, and there is no older one "
+            "(%.120s)",
+            when, cause.msg);
 }
 
 static void work_read(void *arg)

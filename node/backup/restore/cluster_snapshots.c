@@ -102,7 +102,8 @@ static void explain_rehearsal(const struct cluster_snapshots *c, const char *new
 {
     char when_newer[32], when_older[32];
     err_set(err, ERR_INVALID,
-            "cannot tell which cluster to restore: %.8s (last backup %s) is newer than %.8s (last backup %s), but may have been only a trial restore; choose one with --cluster ID",
+            "cannot tell which cluster to restore: %.8s (last backup %s) is newer than %.8s (last "
+            "backup %s), but may have been only a trial restore; choose one with --cluster ID",
             newer, cluster_snapshots_time(life_of(c, newer).last_ms, when_newer), older,
             cluster_snapshots_time(life_of(c, older).last_ms, when_older));
 }

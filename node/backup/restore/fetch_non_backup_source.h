@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * fetch_non_backup_source - gets the files of a restore that does not read a backup target. They come from
- * an uploaded archive, a volume snapshot, old data that was set aside, or the node that a volume is
- * moving from.
+ * fetch_non_backup_source - gets the files of a restore that does not read a backup target. They
+ * come from an uploaded archive, a volume snapshot, old data that was set aside, or the node that a
+ * volume is moving from.
  *
- * The function names call that source the restore's "origin". @work is the restore that is in progress (restore_disk_steps.h). Blocking; any thread.
+ * The function names call that source the restore's "origin". @work is the restore that is in
+ * progress (restore_disk_steps.h). Blocking; any thread.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_FETCH_NON_BACKUP_SOURCE_H
 #define WHERRY_NODE_BACKUP_RESTORE_FETCH_NON_BACKUP_SOURCE_H

@@ -3,7 +3,8 @@
  * find_surviving_data - after a cluster is restored from a backup, find the data that the original
  * cluster left on this node (store/storage/surviving_data_report.h).
  *
- * Each node searches its disk (the "survey") and reports to the cluster what it has found. Data that is only partly restored, or that was set aside as old, is not reported.
+ * Each node searches its disk (the "survey") and reports to the cluster what it has found. Data
+ * that is only partly restored, or that was set aside as old, is not reported.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_FIND_SURVIVING_DATA_H
 #define WHERRY_NODE_BACKUP_RESTORE_FIND_SURVIVING_DATA_H

@@ -3,8 +3,9 @@
  * keep_database_config - preserves the configuration files in a database's data directory when the
  * database is restored from a dump, which does not contain them.
  *
- * The function names call these files the "settings". They are set aside before the directory is emptied. Once the dump is loaded they are put
- * back, unless the server might not start with them. Blocking; any thread.
+ * The function names call these files the "settings". They are set aside before the directory is
+ * emptied. Once the dump is loaded they are put back, unless the server might not start with them.
+ * Blocking; any thread.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_KEEP_DATABASE_CONFIG_H
 #define WHERRY_NODE_BACKUP_RESTORE_KEEP_DATABASE_CONFIG_H

@@ -6,17 +6,17 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "node/backup/offsite/dump_load.h"
-#include "node/backup/restore/keep_database_config.h"
 #include "node/backup/restore/fetch_non_backup_source.h"
-#include "node/backup/state/offsite_project_file.h"
+#include "node/backup/restore/keep_database_config.h"
 #include "node/backup/state/offsite_image.h"
+#include "node/backup/state/offsite_project_file.h"
 #include "runtime/common/tree_copy.h"
 #include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/volume/container_dir_to_volume.h"
 #include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/files_sync.h"
 #include "runtime/volume/old_data.h"
 #include "runtime/volume/volume.h"
-#include "runtime/volume/container_dir_to_volume.h"
 #include "runtime/volume/volume_exchange.h"
 #include "runtime/volume/volume_replace.h"
 #include "store/offsite/offsite_host_paths.h"
@@ -455,9 +455,9 @@ static int open_volume(const struct restore_work *work, char **ret_dir, struct e
          */
         cleanup_free char *real = realpath(dir, NULL);
         if ((*str_or_empty(v->folder) || v->id == 0) && !str_equal(real, dir))
-            return err_set(err, ERR_DENIED,
-                           "cannot restore into %.150s, because that path now passes through a symlink",
-                           dir);
+            return err_set(
+                err, ERR_DENIED,
+                "cannot restore into %.150s, because that path now passes through a symlink", dir);
     } else if (volume_ensure(work->rt, work->in.row.storage, &dir, err) < 0 ||
                (*str_or_empty(mount.type) && volume_mount(dir, &mount, err) < 0)) {
         return err->code;
@@ -558,7 +558,9 @@ int restore_work_load(struct restore_work *work, struct err *err)
     cleanup_buf struct buf database = BUF_INIT;
     cleanup_free char *dir = NULL;
     if (work->in.loader.load_n == 0 || (has(work, PRISTINE) && !work->in.loader.is_given))
-        return err_set(err, ERR_FAILED, "cannot load the database dump, because service %.130s no longer has a command for loading it",
+        return err_set(err, ERR_FAILED,
+                       "cannot load the database dump, because service %.130s no longer has a "
+                       "command for loading it",
                        work->in.row.service);
     if (file_read(fetched, PATH_MAX, &database, err) < 0 || open_volume(work, &dir, err) < 0)
         return err->code;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restore_disk_steps - the steps that one restore (store/offsite/offsite.h) performs on this node's disk:
- * fetch the files, exchange them with the old files, and load a database dump. Moving a volume to
- * this node uses the same steps.
+ * restore_disk_steps - the steps that one restore (store/offsite/offsite.h) performs on this node's
+ * disk: fetch the files, exchange them with the old files, and load a database dump. Moving a
+ * volume to this node uses the same steps.
  *
  * Each restore has a work directory, DATA_DIR/volumes/.restores/NAME. NAME is also the name of the
  * volume in which the old files are kept afterwards. The directory contains:
@@ -23,21 +23,21 @@
 
 #include "node/backup/offsite/dump_load.h"
 #include "runtime/restic/restic.h"
-#include "store/offsite/offsite.h"
 #include "store/offsite/dump_load_command.h"
+#include "store/offsite/offsite.h"
 #include "store/offsite/offsite_images.h"
 #include "store/storage/changed_project_file.h"
 
 /* What the cluster state says about the restore, copied for a worker thread. Fields that the step
  * does not need are empty. */
 struct restore_input {
-    struct offsite_restore row; /* the restore's record in the cluster state */
-    struct volume volume;       /* empty for an anonymous or per-replica volume */
-    char *entry;                /* the file's name if the volume is a single file, or NULL */
-    struct dump_loader loader;  /* the command that loads the dump */
-    char *container;            /* the container in which the dump is loaded */
-    char *netns;                /* the container's network namespace, as in struct dump_load */
-    struct offsite_image image; /* the image to restore, if any */
+    struct offsite_restore row;      /* the restore's record in the cluster state */
+    struct volume volume;            /* empty for an anonymous or per-replica volume */
+    char *entry;                     /* the file's name if the volume is a single file, or NULL */
+    struct dump_loader loader;       /* the command that loads the dump */
+    char *container;                 /* the container in which the dump is loaded */
+    char *netns;                     /* the container's network namespace, as in struct dump_load */
+    struct offsite_image image;      /* the image to restore, if any */
     struct change_file_written file; /* the changed project file to restore, if any */
     /* The specs of the services that a move interrupts, so that their images are fetched in
      * advance. */
@@ -52,7 +52,7 @@ struct restore_work {
     const struct restic *restic; /* for restore_work_fetch() */
     struct secret_mask *mask;    /* for restore_work_load(); owned */
     struct exchanges *exchanges; /* for calls to other nodes; unrelated to exchanging files */
-    struct transfer **transfer; /* the transfer of a move, kept from the first step to the last */
+    struct transfer **transfer;  /* the transfer of a move, kept from the first step to the last */
     atomic_bool *cancel;
     _Atomic int64_t percent;          /* the progress of a load or a transfer */
     _Atomic enum dump_load_task task; /* the condition of the task that loads the dump */

@@ -61,7 +61,8 @@ int offsite_file_locate(struct runtime *rt, const struct change_file_written *fi
     char *dir = files_copy_changed(rt, &copy);
     if (!dir)
         return err_set(err, ERR_NOTFOUND,
-                       "cannot back up or restore %.150s: this node has no copy of it that a container has changed",
+                       "cannot back up or restore %.150s: this node has no copy of it that a "
+                       "container has changed",
                        file->source);
     *ret_dir = dir;
     return 0;

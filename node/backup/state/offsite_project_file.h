@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * offsite_project_file - saves and restores a changed project file (store/storage/changed_project_file.h)
- * in an off-site snapshot.
+ * offsite_project_file - saves and restores a changed project file
+ * (store/storage/changed_project_file.h) in an off-site snapshot.
  *
  * This is a single file of a Compose project that a container has written to. The entry "data" of
  * the snapshot is the directory that contains the file. The snapshot's tag "version" is the digest
@@ -16,9 +16,9 @@ struct err;
 struct runtime;
 struct store;
 
-/* Fill @ret with the stack, the source path and the deployed version of the file that is backed up under the name @item (written_file_name()); ret->node_id
- * is left 0. Returns ERR_NOTFOUND if no service mounts the file writable. Call it on the thread
- * that owns the store. */
+/* Fill @ret with the stack, the source path and the deployed version of the file that is backed up
+ * under the name @item (written_file_name()); ret->node_id is left 0. Returns ERR_NOTFOUND if no
+ * service mounts the file writable. Call it on the thread that owns the store. */
 int offsite_file_find(struct store *store, const char *item, struct change_file_written *ret);
 
 /* Get the directory of this node's changed copy of @file, to back it up. Fails with ERR_NOTFOUND if

@@ -31,7 +31,7 @@ struct offsite_state_copy {
     struct backup_header header; /* offsite_state_copy() already sets time_ms and index */
     /* Set by offsite_state_write(). */
     struct restic_source sources[OFFSITE_STATE_FILES]; /* the files for restic to save */
-    int64_t bytes; /* their total size */
+    int64_t bytes;                                     /* their total size */
 
     struct buf state; /* the serialized state, until it has been written */
     struct seal_key key;

@@ -14,7 +14,8 @@ struct daemon;
 struct err;
 struct node;
 
-/* Fail with ERR_EXISTS if a node that is up has the address of @joiner, and no NAT can lie between the two. The joining machine connects from the IP address @source. */
+/* Fail with ERR_EXISTS if a node that is up has the address of @joiner, and no NAT can lie between
+ * the two. The joining machine connects from the IP address @source. */
 int address_clash_check(struct daemon *d, const struct node *joiner, const char *source,
                         struct err *err);
 

@@ -3,7 +3,9 @@
  * disk_reserve - the disk space that the daemon sets aside, in the files DATA/reserve and
  * DATA/spare.
  *
- * Both files only occupy space, which the daemon frees when the disk is full. DATA/reserve is small, and lets the daemon keep running. DATA/spare is larger, and gives the node enough room to accept changes again.
+ * Both files only occupy space, which the daemon frees when the disk is full. DATA/reserve is
+ * small, and lets the daemon keep running. DATA/spare is larger, and gives the node enough room to
+ * accept changes again.
  *
  * Space that is freed goes to whoever asks first, and that is usually the task that has filled the
  * disk. So the reserve is freed in small steps, and space for the Raft log is freed inside the

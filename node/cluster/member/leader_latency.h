@@ -9,7 +9,8 @@
  * nodes never hand the leadership back and forth.
  *
  * The leader hands over once the same voter was clearly nearer for NEARNESS_STEADY_MS. It then
- * makes no further handover during a pause, which doubles as long as handovers keep occurring. The names below call this comparison of distances "nearness". Pure.
+ * makes no further handover during a pause, which doubles as long as handovers keep occurring. The
+ * names below call this comparison of distances "nearness". Pure.
  */
 #ifndef WHERRY_NODE_CLUSTER_MEMBER_LEADER_LATENCY_H
 #define WHERRY_NODE_CLUSTER_MEMBER_LEADER_LATENCY_H

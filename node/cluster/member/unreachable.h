@@ -4,9 +4,9 @@
  *
  * Each heartbeat lists the nodes that do not answer its sender's pings. A node is unreachable when
  * no other node reaches it, while two others reach each other. So no node is marked as unreachable
- * in a cluster of two, or when no node reaches any other. The "verdict" on a node is whether it is marked as unreachable. It changes only after the reports
- * have contradicted it for a while without a break. A new leader starts from the verdicts in the
- * cluster state. Pure.
+ * in a cluster of two, or when no node reaches any other. The "verdict" on a node is whether it is
+ * marked as unreachable. It changes only after the reports have contradicted it for a while without
+ * a break. A new leader starts from the verdicts in the cluster state. Pure.
  */
 #ifndef WHERRY_NODE_CLUSTER_MEMBER_UNREACHABLE_H
 #define WHERRY_NODE_CLUSTER_MEMBER_UNREACHABLE_H

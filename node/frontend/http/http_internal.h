@@ -49,13 +49,13 @@ struct http_connection {
     size_t sent;                  /* how many bytes of @out have been sent */
     size_t held_bytes;            /* bytes in the buffers of this connection and its request */
     struct http_request *request; /* NULL between requests */
-    bool readable; /* the socket may have input to read */
-    bool tls_writes; /* the handshake waits for room in the socket */
-    bool moved;      /* the client has made progress in this turn */
-    bool at_end;     /* the client has finished sending */
-    bool last;       /* no further request is read */
-    bool shut;       /* everything is sent, and the sending side is shut down */
-    bool broken;     /* the connection has failed and must be closed */
+    bool readable;                /* the socket may have input to read */
+    bool tls_writes;              /* the handshake waits for room in the socket */
+    bool moved;                   /* the client has made progress in this turn */
+    bool at_end;                  /* the client has finished sending */
+    bool last;                    /* no further request is read */
+    bool shut;                    /* everything is sent, and the sending side is shut down */
+    bool broken;                  /* the connection has failed and must be closed */
 };
 
 /* How the response to a request is being sent. */
@@ -84,7 +84,7 @@ struct http_request {
     llhttp_t parser;
     struct buf line; /* the incomplete line that llhttp has not seen yet */
     enum http_line next_line;
-    size_t head_bytes; /* the size of the request line and headers so far */
+    size_t head_bytes;       /* the size of the request line and headers so far */
     uint64_t content_length; /* 0 if the body is chunked */
     uint64_t data_left;      /* bytes of the body or chunk that come before the next line */
 
@@ -103,7 +103,7 @@ struct http_request {
 
     const struct http_events *events;
     void *arg;
-    bool paused; /* http_pause() holds back the calls of on_data */
+    bool paused;   /* http_pause() holds back the calls of on_data */
     bool told_end; /* on_data_end has been called */
     bool full;     /* the output buffer was full, so on_room must be called when it drains */
 

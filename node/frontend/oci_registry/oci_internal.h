@@ -24,11 +24,11 @@ typedef void (*oci_step_cb)(struct oci_request *q);
 
 struct oci_request {
     /* Only the loop thread uses these fields. */
-    struct http_request *http; /* NULL: the client has left */
-    bool busy;                 /* a background job or an API call is in progress */
-    bool viewer;               /* the client's token has the read-only viewer role */
-    bool sending;              /* the answer has begun */
-    oci_step_cb work, next; /* the step that runs on a thread, and the step after it */
+    struct http_request *http;     /* NULL: the client has left */
+    bool busy;                     /* a background job or an API call is in progress */
+    bool viewer;                   /* the client's token has the read-only viewer role */
+    bool sending;                  /* the answer has begun */
+    oci_step_cb work, next;        /* the step that runs on a thread, and the step after it */
     oci_step_cb on_client;         /* called when more of the body arrives, or more can be sent */
     struct buf in;                 /* bytes of the body that are not handled yet */
     bool whole;                    /* the entire body has arrived */
@@ -36,15 +36,15 @@ struct oci_request {
 
     /* While a background job runs, only its thread may use the fields below. */
     struct daemon *daemon;
-    char *name;       /* "shop" */
-    char *repository; /* "docker.io/library/shop" */
-    char *last;       /* the last segment of the path: a tag, a digest or an upload id */
-    char *filter;     /* the artifactType by which a list of referrers is filtered */
-    struct buf data; /* the bytes in hand: received, to be sent, or an API method's reply */
+    char *name;            /* "shop" */
+    char *repository;      /* "docker.io/library/shop" */
+    char *last;            /* the last segment of the path: a tag, a digest or an upload id */
+    char *filter;          /* the artifactType by which a list of referrers is filtered */
+    struct buf data;       /* the bytes in hand: received, to be sent, or an API method's reply */
     struct held_blob blob; /* the digest that the request is about, and a node that has it */
-    int64_t offset, end; /* the range of @blob still to send; in a list, @offset indexes @rows */
+    int64_t offset, end;   /* the range of @blob still to send; in a list, @offset indexes @rows */
     struct image_upload upload; /* the blob that the client is uploading */
-    struct pushed *rows; /* the repository's tags or manifests, from oci_read_rows() */
+    struct pushed *rows;        /* the repository's tags or manifests, from oci_read_rows() */
     size_t rows_n;
     struct err err;
 };

@@ -31,7 +31,8 @@ void server_name_free(struct site *site);
 /* Return true if @name is one of the server's host names, ignoring case. */
 bool server_name_has_name(const struct site *site, const char *name);
 
-/* Present the certificate that this node has as a member of the cluster, even if the user gave one with --http-cert. */
+/* Present the certificate that this node has as a member of the cluster, even if the user gave one
+ * with --http-cert. */
 void server_name_use_members(struct site *site);
 
 /* Return true if the server must use TLS: the user gave a certificate, or other machines can reach

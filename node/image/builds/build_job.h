@@ -15,9 +15,10 @@ struct caller;
 struct daemon;
 struct egress_rule;
 
-/* Queue the build that the client's request @order describes, for an image called @name, and return the job's id
- * (borrowed). @order and @rule are copied. The build may start from the images that @caller may
- * use. @rule limits the build's outgoing connections. Returns NULL if too many builds are waiting.
+/* Queue the build that the client's request @order describes, for an image called @name, and return
+ * the job's id (borrowed). @order and @rule are copied. The build may start from the images that
+ * @caller may use. @rule limits the build's outgoing connections. Returns NULL if too many builds
+ * are waiting.
  */
 const char *build_job_start(struct daemon *d, const struct caller *caller,
                             const struct build_order *order, const char *name,

@@ -42,7 +42,8 @@ bool builds_admit(struct api_call *c, const char *stack)
                       "(-H ADDRESS)",
                       c->daemon->name);
     else if (store_level(c->daemon->store) < BUILD_LEVEL)
-        api_fail_with(c, ERR_UNSUPPORTED, "builds require Wherry version 0.9 or later on all nodes");
+        api_fail_with(c, ERR_UNSUPPORTED,
+                      "builds require Wherry version 0.9 or later on all nodes");
     else
         return true;
     return false;

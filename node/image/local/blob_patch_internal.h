@@ -5,8 +5,9 @@
  * on the thread of a pull, and return false on any error.
  *
  * blob_patch() rebuilds a blob from an older local blob, and downloads only the differences from
- * the "holder", a node that has it. It works on one "window" at a time, which is a stretch of the blob that fits into a buffer. "Tokens" are a
- * decoded form of gzip data, in which a small change stays small (base/delta/gzip_tokens.h).
+ * the "holder", a node that has it. It works on one "window" at a time, which is a stretch of the
+ * blob that fits into a buffer. "Tokens" are a decoded form of gzip data, in which a small change
+ * stays small (base/delta/gzip_tokens.h).
  */
 #ifndef WHERRY_NODE_IMAGE_LOCAL_BLOB_PATCH_INTERNAL_H
 #define WHERRY_NODE_IMAGE_LOCAL_BLOB_PATCH_INTERNAL_H
@@ -21,11 +22,11 @@ struct patch {
     const struct peers_patch *job; /* the blob's digest and size, and the old and new file */
     const struct blob_holder *holder;
     struct blob_traffic *traffic; /* this node's count of downloaded bytes */
-    struct exchange *exchange; /* makes the calls to the holder */
-    unsigned char *window; /* a buffer of CHUNKS_WINDOW bytes */
-    int64_t done;          /* bytes of the blob that are written */
-    int64_t received;      /* bytes that were downloaded from the holder */
-    int ask_ms;            /* the timeout of a request to the holder */
+    struct exchange *exchange;    /* makes the calls to the holder */
+    unsigned char *window;        /* a buffer of CHUNKS_WINDOW bytes */
+    int64_t done;                 /* bytes of the blob that are written */
+    int64_t received;             /* bytes that were downloaded from the holder */
+    int ask_ms;                   /* the timeout of a request to the holder */
 };
 
 /* Where the bytes of a window come from. */

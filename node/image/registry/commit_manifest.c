@@ -164,7 +164,8 @@ static int describe(struct commit *m, const char *text, size_t len)
     char digest[DIGEST_TEXT];
     fileset_digest(text, len, digest);
     if (*m->ref.digest && !str_equal(m->ref.digest, digest))
-        return err_set(&m->err, ERR_CONFLICT, "the image's manifest has digest %s, but was pushed as %s", digest,
+        return err_set(&m->err, ERR_CONFLICT,
+                       "the image's manifest has digest %s, but was pushed as %s", digest,
                        m->ref.digest);
     if (manifest_summary_parse(text, len, &outline, &m->err) < 0)
         return m->err.code;

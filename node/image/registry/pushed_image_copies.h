@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * pushed_image_copies - keeps the catalog of pushed images and the nodes' disks in step. The function name calls this "replication".
+ * pushed_image_copies - keeps the catalog of pushed images and the nodes' disks in step. The
+ * function name calls this "replication".
  *
  * The catalog is the cluster's table of the images that were pushed to its registry. Every node
  * passes the catalog on to its own image store. The first two nodes that are up also count the

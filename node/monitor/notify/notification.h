@@ -28,7 +28,8 @@ struct notification_outcome {
 };
 
 /* Fill in the title, text and other fields of @notice from its lists of new and resolved problems.
- * If both lists are empty, write a test message. The notice names the cluster's UUID @cluster, and the sending node @member. */
+ * If both lists are empty, write a test message. The notice names the cluster's UUID @cluster, and
+ * the sending node @member. */
 void notification_write(struct notice *notice, const char *cluster, const char *member,
                         int64_t now_ms);
 

@@ -2,7 +2,8 @@
 /*
  * diagnose_depends - find a dependency (depends_on) that will not be met unless somebody acts.
  *
- * A dependency on a failing service does not count, because that service is reported separately. @view is the scheduler's copy of the cluster's state. Pure.
+ * A dependency on a failing service does not count, because that service is reported separately.
+ * @view is the scheduler's copy of the cluster's state. Pure.
  */
 #ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_DEPENDS_H
 #define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_DEPENDS_H

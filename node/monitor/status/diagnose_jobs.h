@@ -2,7 +2,8 @@
 /*
  * diagnose_jobs - report jobs whose work does not get done.
  *
- * A job is a service that runs to completion, once or on a schedule. A "finding" is a problem that `wherry status` shows. @view is the scheduler's copy of the cluster's state. Pure.
+ * A job is a service that runs to completion, once or on a schedule. A "finding" is a problem that
+ * `wherry status` shows. @view is the scheduler's copy of the cluster's state. Pure.
  */
 #ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_JOBS_H
 #define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_JOBS_H

@@ -3,7 +3,8 @@
  * diagnose_offsite - findings about off-site backups and restores.
  *
  * Problems with a common cause, such as a node that is down or an unreachable backup target (the
- * place where backups are stored), are reported as one "finding", which is one entry in `wherry status`.
+ * place where backups are stored), are reported as one "finding", which is one entry in `wherry
+ * status`.
  */
 #ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_OFFSITE_H
 #define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_OFFSITE_H

@@ -10,8 +10,9 @@
 
 #include "node/monitor/status/diagnose.h"
 
-/* Add at most one finding about @service to @to. @view is a snapshot of the cluster's state, and @index looks up its storage records. The finding appears until the old data is
- * recovered or deleted, or the user dismisses the loss. */
+/* Add at most one finding about @service to @to. @view is a snapshot of the cluster's state, and
+ * @index looks up its storage records. The finding appears until the old data is recovered or
+ * deleted, or the user dismisses the loss. */
 void diagnose_slots(const struct view *view, const struct data_index *index,
                     const struct service *service, struct health_reply *to);
 

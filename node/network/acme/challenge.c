@@ -102,11 +102,11 @@ static int check_addresses(struct order *o, const struct lookup *addresses, stru
             "no DNS record for %.100s: add an %s record that points to a node, such as %s",
             o->row.host, strchr(o->members.values[0], ':') ? "AAAA" : "A", o->members.values[0]);
     if (!has_public(addresses) && !o->keys.issuer.acme.url)
-        return err_set(
-            err, ERR_UNAVAILABLE,
-            "the host name resolves to private address %s, which the CA cannot reach: use 'certificate: "
-            "cluster', or 'wherry ingress set' with --dns-provider or --dns-resolver",
-            addresses->values[0]);
+        return err_set(err, ERR_UNAVAILABLE,
+                       "the host name resolves to private address %s, which the CA cannot reach: "
+                       "use 'certificate: "
+                       "cluster', or 'wherry ingress set' with --dns-provider or --dns-resolver",
+                       addresses->values[0]);
     for (size_t i = 0; i < addresses->n; i++) {
         const char *address = addresses->values[i];
         enum sight sight = look_http(o, address, "wherry", o->cluster);
@@ -121,17 +121,19 @@ static int check_addresses(struct order *o, const struct lookup *addresses, stru
     if (!silent || (reached && o->misses >= STRICT_MISSES))
         return 0;
     if (dns_lookup_has(&o->members, silent))
-        return err_set(
-            err, ERR_UNAVAILABLE,
-            "the host name resolves to %s, where port 80 is not responding: open the port; if it is "
-            "only reachable from outside, run 'wherry ingress set --dns-check off'",
-            silent);
+        return err_set(err, ERR_UNAVAILABLE,
+                       "the host name resolves to %s, where port 80 is not responding: open the "
+                       "port; if it is "
+                       "only reachable from outside, run 'wherry ingress set --dns-check off'",
+                       silent);
     /* It may be a router in front, whose node had no route yet at the first try. */
     o->dns_is_wrong = o->misses > 0;
-    return err_set(err, ERR_UNAVAILABLE,
-                   "the host name resolves to %s, which is not the address of a running node and does "
-                   "not respond on port 80: change that record; for a router, forward the port or run 'wherry ingress set --dns-check off'",
-                   silent);
+    return err_set(
+        err, ERR_UNAVAILABLE,
+        "the host name resolves to %s, which is not the address of a running node and does "
+        "not respond on port 80: change that record; for a router, forward the port or run 'wherry "
+        "ingress set --dns-check off'",
+        silent);
 }
 
 /* ERR_NOTFOUND: this name does not use the zone. */

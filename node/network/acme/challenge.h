@@ -19,8 +19,9 @@
 
 #include "node/network/acme/order.h"
 
-/* Choose a kind of challenge that can succeed, and record it in order->row, the certificate's record in the cluster's state. If no kind can succeed,
- * return an error that says what is missing. */
+/* Choose a kind of challenge that can succeed, and record it in order->row, the certificate's
+ * record in the cluster's state. If no kind can succeed, return an error that says what is missing.
+ */
 int challenge_choose(struct order *order, struct err *err);
 
 /* Publish the proof, and wait until every server that the CA may ask has it. */

@@ -25,10 +25,10 @@ static int check_credentials(const struct site_secrets *secrets, struct err *err
 {
     const char *url = dns_credentials_get(secrets, "CLOUDFLARE_BASE_URL");
     if (!token_of(secrets))
-        return err_set(
-            err, ERR_INVALID,
-            "the DNS provider cloudflare requires --dns-credentials with CF_DNS_API_TOKEN, an API token with the "
-            "permissions Zone:Read and DNS:Edit");
+        return err_set(err, ERR_INVALID,
+                       "the DNS provider cloudflare requires --dns-credentials with "
+                       "CF_DNS_API_TOKEN, an API token with the "
+                       "permissions Zone:Read and DNS:Edit");
     if (url && !str_starts(url, "https://"))
         return err_set(err, ERR_INVALID, "CLOUDFLARE_BASE_URL must be an https URL");
     return 0;

@@ -41,11 +41,12 @@ int dns_provider_check(const struct site_keys *keys, struct err *err)
                        "dnshelp' lists");
     if (str_equal(name, "exec") || str_equal(name, "manual"))
         return err_set(err, ERR_INVALID,
-                       "the DNS providers 'exec' and 'manual' are not supported; to run a script, use --dns-hook");
+                       "the DNS providers 'exec' and 'manual' are not supported; to run a script, "
+                       "use --dns-hook");
     if (keys->secrets.dns_credentials_n == 0)
-        return err_set(
-            err, ERR_INVALID,
-            "this DNS provider requires --dns-credentials; 'lego dnshelp -c %.40s' lists their names",
-            name);
+        return err_set(err, ERR_INVALID,
+                       "this DNS provider requires --dns-credentials; 'lego dnshelp -c %.40s' "
+                       "lists their names",
+                       name);
     return lego_check_installed(err);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The DNS provider "rfc2136": sets ACME's TXT records with dynamic updates (RFC 2136), signed with TSIG (RFC 8945). Queries are signed too, because a server
- * with several views chooses among them by the key. */
+/* The DNS provider "rfc2136": sets ACME's TXT records with dynamic updates (RFC 2136), signed with
+ * TSIG (RFC 8945). Queries are signed too, because a server with several views chooses among them
+ * by the key. */
 #include "node/network/acme/dns_provider.h"
 
 #include "base/base.h"
@@ -50,10 +51,11 @@ static int check_credentials(const struct site_secrets *secrets, struct err *err
     const char *address = setting(secrets, "NAMESERVER"), *name = setting(secrets, "TSIG_KEY");
     const char *secret = setting(secrets, "TSIG_SECRET");
     if (!address || !name || !secret)
-        return err_set(err, ERR_INVALID,
-                       "the DNS provider rfc2136 requires --dns-credentials with RFC2136_NAMESERVER, "
-                       "RFC2136_TSIG_KEY and "
-                       "RFC2136_TSIG_SECRET");
+        return err_set(
+            err, ERR_INVALID,
+            "the DNS provider rfc2136 requires --dns-credentials with RFC2136_NAMESERVER, "
+            "RFC2136_TSIG_KEY and "
+            "RFC2136_TSIG_SECRET");
     if (hostport_port(address) < 0 || strpbrk(address, " /"))
         return err_set(err, ERR_INVALID, "RFC2136_NAMESERVER must be HOST or HOST:PORT");
     ldns_rdf *parsed = ldns_dname_new_frm_str(name);

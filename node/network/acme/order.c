@@ -222,7 +222,9 @@ static int install(struct order *o, const char *pem, struct err *err)
     if (str_equal(o->row.source, source) &&
         site_cert_loses_trust(o->row.chain, cert.chain, order_now_ms(o)))
         return err_set(err, ERR_DENIED,
-                       "the new certificate was not installed, because the leader's root certificates do not trust it, unlike the old one; check that the leader's ca-certificates package is up to date");
+                       "the new certificate was not installed, because the leader's root "
+                       "certificates do not trust it, unlike the old one; check that the leader's "
+                       "ca-certificates package is up to date");
     order_install(o, &cert, ORIGIN_ACME, source);
     return 0;
 }

@@ -48,7 +48,8 @@ int order_step(struct order *order, struct err *err);
  * suggests a time. */
 int order_ask_renewal(struct order *order, struct err *err);
 
-/* Put @cert into order->row as the certificate to serve, and clear the row's pending order and recorded problem. @source says which CA or which version of a secret it came from. */
+/* Put @cert into order->row as the certificate to serve, and clear the row's pending order and
+ * recorded problem. @source says which CA or which version of a secret it came from. */
 void order_install(struct order *order, const struct site_cert *cert,
                    enum certificate_origin origin, const char *source);
 

@@ -2,12 +2,13 @@
 /*
  * site_certificates - gives the rest of the daemon access to the TLS certificates of web sites.
  *
- * The leader keeps a row (a record in the cluster's state) with a certificate for every https host (renewal_loop.h), and every node
- * serves the certificates in those rows. Loop thread.
+ * The leader keeps a row (a record in the cluster's state) with a certificate for every https host
+ * (renewal_loop.h), and every node serves the certificates in those rows. Loop thread.
  *
  * The "site CA" is the cluster's own CA for web sites. The "site key" encrypts the certificates'
- * private keys, and is itself encrypted with the cluster key. To "open" keys is to decrypt them, and to "close" them is to encrypt them for storage. A "route" is a web address of a service. A node is "locked" while it lacks the
- * cluster key.
+ * private keys, and is itself encrypted with the cluster key. To "open" keys is to decrypt them,
+ * and to "close" them is to encrypt them for storage. A "route" is a web address of a service. A
+ * node is "locked" while it lacks the cluster key.
  */
 #ifndef WHERRY_NODE_NETWORK_ACME_SITE_CERTIFICATES_H
 #define WHERRY_NODE_NETWORK_ACME_SITE_CERTIFICATES_H

@@ -3,8 +3,9 @@
  * wanted_certs - lists the certificates that the routes need, and decides the next action ("chore")
  * for each.
  *
- * A "route" is a web address of a service. The "site CA" is the cluster's own CA for web sites. A "shared wildcard" is a wildcard
- * certificate that an admin has set up for all hosts below it. Reads the store and nothing else.
+ * A "route" is a web address of a service. The "site CA" is the cluster's own CA for web sites. A
+ * "shared wildcard" is a wildcard certificate that an admin has set up for all hosts below it.
+ * Reads the store and nothing else.
  */
 #ifndef WHERRY_NODE_NETWORK_ACME_WANTED_CERTS_H
 #define WHERRY_NODE_NETWORK_ACME_WANTED_CERTS_H

@@ -13,8 +13,10 @@
 #include "node/network/dns/dns_internal.h"
 
 /* Return true if @query may be forwarded to other servers. Otherwise answer it with NXDOMAIN and
- * return false. Sets the egress fields of @asker. @aliases are the CNAMEs that the cluster's own records give for the query; if there are any, the rules judge the target of the last one. A query that is tried with the search domains is
- * always admitted, because dns_egress_admit_searched() checks each resulting name. */
+ * return false. Sets the egress fields of @asker. @aliases are the CNAMEs that the cluster's own
+ * records give for the query; if there are any, the rules judge the target of the last one. A query
+ * that is tried with the search domains is always admitted, because dns_egress_admit_searched()
+ * checks each resulting name. */
 bool dns_egress_admit(struct dns_asker *asker, const ldns_pkt *query, const ldns_rr_list *aliases);
 
 /* Return true if @asker may look up @name, which was formed with a search domain from a query that

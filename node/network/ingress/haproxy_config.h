@@ -8,7 +8,10 @@
  *
  * Each route has two backends, "rN" and "tN", whose servers are its tasks (haproxy_retry_relay.h),
  * and most have "uN" for uploads (haproxy_error_response.h). Redirects and paused sites share the
- * backends "redirect" and "paused", which take target and message from TEXT. A "paused" site is in maintenance mode. N is the route's number in this HAProxy process. All text that comes from users has been validated by store/network/route.h. Files are named relative to HAProxy's directory. Pure.
+ * backends "redirect" and "paused", which take target and message from TEXT. A "paused" site is in
+ * maintenance mode. N is the route's number in this HAProxy process. All text that comes from users
+ * has been validated by store/network/route.h. Files are named relative to HAProxy's directory.
+ * Pure.
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_HAPROXY_CONFIG_H
 #define WHERRY_NODE_NETWORK_INGRESS_HAPROXY_CONFIG_H

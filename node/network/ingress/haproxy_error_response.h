@@ -18,7 +18,8 @@
  *     uN       otherwise: rN's rules and the relay, for requests whose body has not fully arrived
  *     next-*   which lead from a reloaded process to the new one
  *
- * The functions haproxy_answer_put_*() append the configuration for this filter to @out. A HAProxy without Lua works without the filter. Pure.
+ * The functions haproxy_answer_put_*() append the configuration for this filter to @out. A HAProxy
+ * without Lua works without the filter. Pure.
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_HAPROXY_ERROR_RESPONSE_H
 #define WHERRY_NODE_NETWORK_INGRESS_HAPROXY_ERROR_RESPONSE_H
@@ -29,8 +30,8 @@
 #define HAPROXY_BAD_GATEWAY                                                                        \
     "The site sent no valid response. It may have processed the request all the same."
 
-/* The value of HAProxy's variable txn.task (the task that got the request) that marks a line of the access log as a duplicate, because the script has
- * logged the request already. */
+/* The value of HAProxy's variable txn.task (the task that got the request) that marks a line of the
+ * access log as a duplicate, because the script has logged the request already. */
 #define HAPROXY_LOGGED "logged"
 
 /* The text of the script "answer.lua", which implements the filter. */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * haproxy_request_counts - counts the requests that the running HAProxy has sent to tasks, and the requests
- * still open with tasks that get no new requests.
+ * haproxy_request_counts - counts the requests that the running HAProxy has sent to tasks, and the
+ * requests still open with tasks that get no new requests.
  *
- * "Usage" in the names below means these counts. Old HAProxy processes that remain after a reload cannot be asked, so their requests are not
- * counted. Blocks; any thread.
+ * "Usage" in the names below means these counts. Old HAProxy processes that remain after a reload
+ * cannot be asked, so their requests are not counted. Blocks; any thread.
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_HAPROXY_REQUEST_COUNTS_H
 #define WHERRY_NODE_NETWORK_INGRESS_HAPROXY_REQUEST_COUNTS_H

@@ -8,7 +8,8 @@
  * does so for HTTP/2 and for all but the first request of a connection, 3.0 whenever it has reused
  * the server's connection (abort_keep_alive in http_ana.c). No option turns that off. So the last
  * attempt of every request has a new HTTP/1.1 connection on both sides, through a second frontend,
- * the "relay". Each route (a web address of a service) has two backends, rN and tN, where N is the route's number:
+ * the "relay". Each route (a web address of a service) has two backends, rN and tN, where N is the
+ * route's number:
  *
  *     frontend ─► backend rN ─ GET, HEAD, OPTIONS: first attempt, pooled ─────────────► task
  *                     └ their retry, and all other requests ─► relay ─► backend tN ─► task
@@ -37,7 +38,8 @@
 /* The name of the relay among the servers of a backend rN. */
 #define HAPROXY_RELAY "relay"
 
-/* The suffix that HAProxy's variable txn.task (the task that got the request) gets if the relay itself has answered with 502. */
+/* The suffix that HAProxy's variable txn.task (the task that got the request) gets if the relay
+ * itself has answered with 502. */
 #define HAPROXY_RELAY_FAILED ":failed"
 
 /* Append the lines that each public frontend needs. They set txn.task for a relayed request. */
@@ -47,7 +49,9 @@ void haproxy_relay_put_sender(struct buf *out);
  * each connection to a task that carries a websocket or server-sent events. */
 void haproxy_relay_put_frontend(const struct haproxy_machine *machine, struct buf *out);
 
-/* Append the lines of backend r@number that choose between a task and the relay. @spec is NULL for a spare backend, which is kept ready for a later route. @http2 says whether the route's tasks may speak HTTP/2. */
+/* Append the lines of backend r@number that choose between a task and the relay. @spec is NULL for
+ * a spare backend, which is kept ready for a later route. @http2 says whether the route's tasks may
+ * speak HTTP/2. */
 void haproxy_relay_put_choice(const struct route_spec *spec, size_t number, bool http2,
                               struct buf *out);
 

@@ -3,9 +3,10 @@
  * haproxy_sync - make the running HAProxy serve the routes (the web addresses of services).
  *
  * A reload cuts no connection, but leaves the old process behind until its last websocket closes.
- * So most changes go through the socket instead: tasks, weights, certificates, ACME challenges, maintenance mode, redirects, removed routes, and new routes without rules, which take one of the spare backends
- * that each process starts with. Only new rules or settings, or running out of spares, start a new
- * process.
+ * So most changes go through the socket instead: tasks, weights, certificates, ACME challenges,
+ * maintenance mode, redirects, removed routes, and new routes without rules, which take one of the
+ * spare backends that each process starts with. Only new rules or settings, or running out of
+ * spares, start a new process.
  *
  * The file "backends" says which route each backend of the running process has. Blocks; one thread
  * at a time.

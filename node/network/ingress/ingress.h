@@ -4,8 +4,8 @@
  *
  *     store ─► routes (loop) ─► haproxy_sync (a thread of its own) ─► HAProxy ─► tasks anywhere
  *
- * HAProxy runs while a service has a route (a web address) and no service publishes port 80 or 443 itself.
- * Otherwise the ingress uses no thread, no timer and no file. Loop thread.
+ * HAProxy runs while a service has a route (a web address) and no service publishes port 80 or 443
+ * itself. Otherwise the ingress uses no thread, no timer and no file. Loop thread.
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_INGRESS_H
 #define WHERRY_NODE_NETWORK_INGRESS_INGRESS_H
@@ -25,8 +25,10 @@ void ingress_start(struct daemon *d);
  * accept a NULL @ingress. */
 void ingress_on_change(struct ingress *ingress, uint64_t tables);
 
-/* Fill @answer with the requests and streams that this node still has open with the task in @question, which is about to be stopped. Returns false if HAProxy has not yet been updated to the state at the Raft log index question->index.
- * This is a drain_ingress_cb (node/task/agent/task_drain.h). */
+/* Fill @answer with the requests and streams that this node still has open with the task in
+ * @question, which is about to be stopped. Returns false if HAProxy has not yet been updated to the
+ * state at the Raft log index question->index. This is a drain_ingress_cb
+ * (node/task/agent/task_drain.h). */
 bool ingress_answer_drain(struct daemon *d, const struct drain_message *question,
                           struct drain_message *answer);
 

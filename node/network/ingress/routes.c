@@ -106,7 +106,8 @@ int route_read_users(const char *text, size_t len, struct buf *out, struct err *
         if (*line == '\0' || *line == '#')
             continue;
         if (++users > ROUTE_LIST_MAX)
-            return err_set(err, ERR_INVALID, "too many users in the htpasswd file (limit %d)", ROUTE_LIST_MAX);
+            return err_set(err, ERR_INVALID, "too many users in the htpasswd file (limit %d)",
+                           ROUTE_LIST_MAX);
         if (route_user_validate(line, &why) == 0)
             buf_printf(out, "%s\n", line);
         else if (rv == 0)

@@ -6,7 +6,8 @@
  * A node behind NAT does not know its public address, but the nodes that it dials do. They send
  * such "hints" to all nodes, which use them for hole punching and to choose a relay (a third node
  * that forwards a tunnel). A hint proves nothing: a path counts as working only after packets from
- * the peer have come through it. The "bus" is the control connection between nodes, and the "address book" lists their signed addresses and keys.
+ * the peer have come through it. The "bus" is the control connection between nodes, and the
+ * "address book" lists their signed addresses and keys.
  *
  * Pure functions; any thread.
  */

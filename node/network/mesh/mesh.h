@@ -7,8 +7,12 @@
  *     handshakes ───┤                      ├─► netsync, which moves the VXLAN traffic
  *     peers' reports┘                      └─► reports to the peers
  *
- * In the diagram, "routing" (nat_traversal.h) decides how a peer is reached, and "pair" (peer_encryption_state.h) decides whether its traffic is encrypted. "The setting" is the cluster's encryption setting, the "device" is the WireGuard interface, and "netsync" configures the container network. Neither decision needs a leader or the cluster's state, because the bus may need the
- * tunnels first. While no pair uses a tunnel, there is no WireGuard device and no timer.
+ * In the diagram, "routing" (nat_traversal.h) decides how a peer is reached, and "pair"
+ * (peer_encryption_state.h) decides whether its traffic is encrypted. "The setting" is the
+ * cluster's encryption setting, the "device" is the WireGuard interface, and "netsync" configures
+ * the container network. Neither decision needs a leader or the cluster's state, because the bus
+ * may need the tunnels first. While no pair uses a tunnel, there is no WireGuard device and no
+ * timer.
  *
  * A "pair" is this node and one peer. The "bus" is the control connection between nodes, and the
  * "address book" lists their signed addresses. A "witness" is a node that only votes.

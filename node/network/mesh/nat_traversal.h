@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * nat_traversal - works out how the WireGuard tunnel reaches each peer, even through NAT, and fills in
- * mesh_peer.route.
+ * nat_traversal - works out how the WireGuard tunnel reaches each peer, even through NAT, and fills
+ * in mesh_peer.route.
  *
- * The code calls this module "routing". The decisions are in peer_path.h. This module supplies their inputs and carries them out. The
- * inputs are the status of the WireGuard device, the "bus" (the control connections between nodes),
- * and the addresses at which other nodes see each peer. In a cluster without NAT whose tunnels
- * work, the module opens no socket and sends nothing. Loop thread.
+ * The code calls this module "routing". The decisions are in peer_path.h. This module supplies
+ * their inputs and carries them out. The inputs are the status of the WireGuard device, the "bus"
+ * (the control connections between nodes), and the addresses at which other nodes see each peer. In
+ * a cluster without NAT whose tunnels work, the module opens no socket and sends nothing. Loop
+ * thread.
  */
 #ifndef WHERRY_NODE_NETWORK_MESH_NAT_TRAVERSAL_H
 #define WHERRY_NODE_NETWORK_MESH_NAT_TRAVERSAL_H
@@ -63,8 +64,8 @@ bool routing_is_last_relay(const struct mesh *m, int64_t id, int64_t ret_pair[2]
 struct routing_tunnel {
     int64_t id;
     const char *name;
-    bool needed; /* the tunnel is needed whatever the cluster's encryption setting is */
-    bool through_nat; /* NAT keeps at least one of the two nodes from being dialed */
+    bool needed;       /* the tunnel is needed whatever the cluster's encryption setting is */
+    bool through_nat;  /* NAT keeps at least one of the two nodes from being dialed */
     bool hides_bus;    /* the bus needs the tunnel too, and another node says that the peer is up */
     bool only_bus;     /* one end is a witness (it only votes), so there is no container traffic */
     bool self_unable;  /* this node has no WireGuard */
@@ -73,7 +74,7 @@ struct routing_tunnel {
     bool peer_hidden;  /* the peer is behind NAT */
     int64_t silent_ms; /* for how long nothing has arrived; 0 if the tunnel works */
     const char *relay; /* the name of the node that relays the tunnel, or NULL */
-    char last_seen[64]; /* the peer's last known endpoint, or "" */
+    char last_seen[64];       /* the peer's last known endpoint, or "" */
     int self_port, peer_port; /* the ports that this node and the peer announce */
 };
 

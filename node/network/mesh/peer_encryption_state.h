@@ -23,7 +23,8 @@
  * is changed to off, or to wan if the nodes share a link. Pure.
  *
  * A pair is "sealed" when it also refuses plain text. A "knock" is a TCP connection through the
- * tunnel: any answer proves that packets cross it both ways. The "setting" is the cluster's encryption setting:
+ * tunnel: any answer proves that packets cross it both ways. The "setting" is the cluster's
+ * encryption setting:
  *
  *     auto   encrypt between nodes whose kernels have WireGuard
  *     on     encrypt between all nodes

@@ -19,9 +19,10 @@
  * Probes (hole_punch.h) leave from WireGuard's port but not through the device. They open the NAT
  * mappings on both sides and test all candidates at once, while a relayed session carries on.
  *
- * A relay is a third node. It forwards the pair's WireGuard packets between their relay addresses (each node's second address on the device), inside its own
- * tunnels to both. Each end accepts them from one relay only, and the two may have no way to talk.
- * They agree because both apply the same rule to the same hints.
+ * A relay is a third node. It forwards the pair's WireGuard packets between their relay addresses
+ * (each node's second address on the device), inside its own tunnels to both. Each end accepts them
+ * from one relay only, and the two may have no way to talk. They agree because both apply the same
+ * rule to the same hints.
  *
  * Pure functions on plain data. All times must come from the same clock.
  *

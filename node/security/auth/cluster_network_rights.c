@@ -146,7 +146,8 @@ static int check_stack(struct store *store, const char *name, struct err *err)
         return 0;
     return err_set(err, ERR_DENIED,
                    "this token cannot access stack %.63s while it is in network " CLUSTER_NETWORK
-                   ", which reaches other stacks; have an admin deploy it once more, which takes it out of that network",
+                   ", which reaches other stacks; have an admin deploy it once more, which takes "
+                   "it out of that network",
                    name);
 }
 

@@ -145,7 +145,8 @@ static int check_dns_name(struct naming *n, const char *network, const char *nam
     if (!problem)
         return 0;
     return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, name,
-                          "service %.30s cannot use the DNS name %.50s (it %s) in shared network %.40s; choose another, or %s",
+                          "service %.30s cannot use the DNS name %.50s (it %s) in shared network "
+                          "%.40s; choose another, or %s",
                           n->service, name, problem, network,
                           rights_grant_advice(n->store, n->stack));
 }
@@ -160,10 +161,10 @@ static int check_network(struct naming *n, const char *stack, const struct spec 
         name_rights_check(n->store, n->caller, stack, OWNED_NETWORK, network, NULL) == 0)
         return 0;
     if (str_equal(network, SOLO_NETWORK) && !find_attachment(stack, &n->deployed.spec, network))
-        return err_set_reason(
-            err, ERR_DENIED, REASON_NOT_OWNER, network,
-            "service %.63s cannot join network %s, which is shared by all standalone containers; %s", n->service,
-            network, rights_grant_advice(n->store, stack));
+        return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, network,
+                              "service %.63s cannot join network %s, which is shared by all "
+                              "standalone containers; %s",
+                              n->service, network, rights_grant_advice(n->store, stack));
     for (size_t i = 0; i < in->aliases_n && rv == 0; i++)
         rv = check_dns_name(n, network, str_or_empty(in->aliases[i]), err);
     for (size_t i = 0; i < spec->names_n && rv == 0; i++)

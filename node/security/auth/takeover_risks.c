@@ -276,10 +276,11 @@ int shared_access_check_repository(struct store *store, const char *name, struct
     store_list(store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
     for (size_t i = 0; i < n && rv == 0; i++)
         if (any_follows(&services[i].spec, &pushed) && is_for_admins(store, &services[i]))
-            rv = err_set(err, ERR_DENIED,
-                         "service %.63s.%.63s uses this image and has access to the host: pushing or "
-                         "removing its tags requires the admin role",
-                         str_or_empty(services[i].stack), str_or_empty(services[i].name));
+            rv = err_set(
+                err, ERR_DENIED,
+                "service %.63s.%.63s uses this image and has access to the host: pushing or "
+                "removing its tags requires the admin role",
+                str_or_empty(services[i].stack), str_or_empty(services[i].name));
     record_free_list(&service_type, services, n);
     return rv;
 }

@@ -11,8 +11,9 @@
  *     the deployer's first         the admin is warned, or refused if the deployer's service itself
  *                                  would gain access to the host
  *
- * The functions are named shared_access_*(), after the access to the host that such sharing passes on. They do not check the caller's role, which is left to rights.h. They read the store;
- * loop thread.
+ * The functions are named shared_access_*(), after the access to the host that such sharing passes
+ * on. They do not check the caller's role, which is left to rights.h. They read the store; loop
+ * thread.
  */
 #ifndef WHERRY_NODE_SECURITY_AUTH_TAKEOVER_RISKS_H
 #define WHERRY_NODE_SECURITY_AUTH_TAKEOVER_RISKS_H

@@ -8,11 +8,11 @@
 #define WHERRY_NODE_SECURITY_TRUST_DAEMON_PARTS_H
 
 struct trust_parts {
-    struct keys *keys; /* this node's copy of the cluster key */
-    struct keychange *keychange; /* the change of keys that is under way, or NULL */
-    struct certs *certs; /* issues and renews the nodes' own certificates */
-    struct issuing *issuing; /* obtains HTTPS certificates; NULL on a witness */
-    struct acme_zone *zone;  /* serves DNS records for ACME challenges; NULL on a witness */
+    struct keys *keys;             /* this node's copy of the cluster key */
+    struct keychange *keychange;   /* the change of keys that is under way, or NULL */
+    struct certs *certs;           /* issues and renews the nodes' own certificates */
+    struct issuing *issuing;       /* obtains HTTPS certificates; NULL on a witness */
+    struct acme_zone *zone;        /* serves DNS records for ACME challenges; NULL on a witness */
     struct registries *registries; /* how this node reaches image registries */
 };
 

@@ -10,8 +10,10 @@
  *   value, if the stored text has a random word of the same length after the same characters.
  *
  * The reader of Kubernetes manifests can only guess which secrets to mark, and names them NAME.KEY.
- * Such a secret is kept only if its value looks randomly generated (base/text/helm_generated_secrets.h).
- * This test applies to every name with a dot, unless the request has `kept_by_user`, which says that the user has marked the secrets. A client of release 0.10.0 never sets that field.
+ * Such a secret is kept only if its value looks randomly generated
+ * (base/text/helm_generated_secrets.h). This test applies to every name with a dot, unless the
+ * request has `kept_by_user`, which says that the user has marked the secrets. A client of release
+ * 0.10.0 never sets that field.
  *
  * If another secret of the deploy contains a newly generated value that was dropped, the stored
  * value is put there too, so that all secrets agree. Any thread that owns the store.
@@ -47,7 +49,8 @@ struct kept_secret {
 int kept_secrets_merge(struct kept_secret *secrets, size_t n, struct err *err);
 
 /* Run kept_secrets_merge() on the secrets of @request, and add a warning to @reply that names the
- * secrets which this changed. A secret counts as marked to be kept if it has a value although its field `generate` is set.
+ * secrets which this changed. A secret counts as marked to be kept if it has a value although its
+ * field `generate` is set.
  * @request->kept_secrets lists the marked secrets that must not be replaced. Returns ERR_FAILED if
  * a stored value cannot be read. */
 int kept_secrets_apply(struct daemon *d, struct deploy_request *request, struct deploy_reply *reply,

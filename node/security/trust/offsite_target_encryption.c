@@ -21,10 +21,11 @@ int offsite_target_open(struct daemon *d, const struct offsite_target *target,
     cleanup_secret struct buf plain = BUF_INIT;
     const struct seal_key *key;
     if (target->access.data.len == 0)
-        return err_set(err, ERR_UNAVAILABLE,
-                       "the credentials of backup target %s were not restored: run 'wherry backup target "
-                       "set --name %s --key-file KEY URL'",
-                       target->name, target->name);
+        return err_set(
+            err, ERR_UNAVAILABLE,
+            "the credentials of backup target %s were not restored: run 'wherry backup target "
+            "set --name %s --key-file KEY URL'",
+            target->name, target->name);
     if (keys_current(d->trust->keys, &key, err) < 0 ||
         sealing_open(key, SEALED_TARGET_ACCESS, target->name, &target->access, &plain, err) < 0)
         return err->code;

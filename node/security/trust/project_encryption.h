@@ -4,7 +4,8 @@
  * files that the cluster stores (stored_project.h).
  *
  * Like a secret, a project is encrypted with its own key, and that key is encrypted with the
- * cluster key. Both ciphertexts are bound to the stack's name. To "seal" is to encrypt, and to "open" is to decrypt. Loop thread.
+ * cluster key. Both ciphertexts are bound to the stack's name. To "seal" is to encrypt, and to
+ * "open" is to decrypt. Loop thread.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_PROJECT_ENCRYPTION_H
 #define WHERRY_NODE_SECURITY_TRUST_PROJECT_ENCRYPTION_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * sealing - encrypts and decrypts the confidential values in the cluster's state with the cluster
- * key. store/secret/sealed_values.h lists their kinds. To "close" or "seal" a value is to encrypt it, and to "open" it is to decrypt it. Any thread that owns the store may call
- * these functions.
+ * key. store/secret/sealed_values.h lists their kinds. To "close" or "seal" a value is to encrypt
+ * it, and to "open" it is to decrypt it. Any thread that owns the store may call these functions.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_SEALING_H
 #define WHERRY_NODE_SECURITY_TRUST_SEALING_H
@@ -10,7 +10,8 @@
 #include "cluster/pki/seal.h"
 #include "store/secret/sealed_values.h"
 
-/* Encrypt the @len bytes at @data into @ret. The result is bound to @kind and to @name, the name of the record that will store it. */
+/* Encrypt the @len bytes at @data into @ret. The result is bound to @kind and to @name, the name of
+ * the record that will store it. */
 void sealing_close(const struct seal_key *key, enum sealed_kind kind, const char *name,
                    const void *data, size_t len, struct sealed *ret);
 

@@ -6,8 +6,9 @@
  * Users keep the site key as text: "WHRS-" and 64 hexadecimal digits. Any thread that owns the
  * store.
  *
- * To "seal" or "close" is to encrypt, and to "unseal" or "open" is to decrypt. A "site" is a host name that the cluster
- * serves over HTTPS. The "issuer" is the row (a record in the cluster's state) with the settings and keys for getting certificates.
+ * To "seal" or "close" is to encrypt, and to "unseal" or "open" is to decrypt. A "site" is a host
+ * name that the cluster serves over HTTPS. The "issuer" is the row (a record in the cluster's
+ * state) with the settings and keys for getting certificates.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_SITE_KEY_H
 #define WHERRY_NODE_SECURITY_TRUST_SITE_KEY_H

@@ -2,21 +2,24 @@
 /*
  * copy_steps - decides what a node does next with its copy of a replicated volume.
  *
- * A replicated volume has a primary copy, which takes the writes, and a second copy on another node. DRBD, the kernel's replicated block device, keeps them equal. This is the nodes' side of the safety argument in store/replication/replication.h. The next step
- * depends only on the row and the facts, so a daemon may be killed between any two steps. Read the
- * row before the facts.
+ * A replicated volume has a primary copy, which takes the writes, and a second copy on another
+ * node. DRBD, the kernel's replicated block device, keeps them equal. This is the nodes' side of
+ * the safety argument in store/replication/replication.h. The next step depends only on the row and
+ * the facts, so a daemon may be killed between any two steps. Read the row before the facts.
  *
  * Steps run in two "lanes", one for the DRBD device and one for the file system. Each lane runs one
- * step at a time. Steps on the file system hang while the device is frozen (a primary that has lost its peer blocks all writes), so the steps that
- * unfreeze it must not wait for them.
+ * step at a time. Steps on the file system hang while the device is frozen (a primary that has lost
+ * its peer blocks all writes), so the steps that unfreeze it must not wait for them.
  *
  * Pure functions; any thread.
  *
  * "The row" is the volume's struct replication in the cluster's state, and "the facts" are what
  * this node has found on its disk and in DRBD. A "step" is one action: a change of the row, or work
  * on the device or the file system. A "stamp" is a counter, on the disk and in the row, which shows
- * that a disk went back to a snapshot. The "permit" lets a primary write without its peer. A "handover" makes the second copy the primary. The "image" is the file that holds a copy's blocks. A "generation" is a counter in the row that changes of the copies raise. A
- * "conversion" turns an ordinary volume into a replicated one, or back, by copying its files
+ * that a disk went back to a snapshot. The "permit" lets a primary write without its peer. A
+ * "handover" makes the second copy the primary. The "image" is the file that holds a copy's blocks.
+ * A "generation" is a counter in the row that changes of the copies raise. A "conversion" turns an
+ * ordinary volume into a replicated one, or back, by copying its files
  * (runtime/drbd/volume_conversion.h).
  *
  * Call copy_step_observe(), copy_step_next() and copy_step_begin(). Then take the step, and call
@@ -65,21 +68,21 @@ enum copy_step {
     COPY_STEP_REBUILD,      /* allow the second copy to be erased and rebuilt */
     COPY_STEP_DROPPED,      /* report that this copy is deleted */
     /* Work on the device. */
-    COPY_STEP_CREATE, /* create the image file */
-    COPY_STEP_RESERVE, /* reserve disk space */
-    COPY_STEP_EXTEND,  /* enlarge the image file */
+    COPY_STEP_CREATE,      /* create the image file */
+    COPY_STEP_RESERVE,     /* reserve disk space */
+    COPY_STEP_EXTEND,      /* enlarge the image file */
     COPY_STEP_WRITE_STAMP, /* raise the stamp on the disk */
-    COPY_STEP_ATTACH, /* set up the DRBD device on the image file */
-    COPY_STEP_CONNECT, /* connect to the other copy */
+    COPY_STEP_ATTACH,      /* set up the DRBD device on the image file */
+    COPY_STEP_CONNECT,     /* connect to the other copy */
     COPY_STEP_DISCONNECT,
     COPY_STEP_SKIP_SYNC, /* declare two new, empty copies equal */
     COPY_STEP_REVOKE,    /* give up the permit */
-    COPY_STEP_PRIMARY, /* switch the device to DRBD's primary role */
+    COPY_STEP_PRIMARY,   /* switch the device to DRBD's primary role */
     COPY_STEP_SECONDARY, /* switch it to DRBD's secondary role */
-    COPY_STEP_RESUME, /* unfreeze the device */
+    COPY_STEP_RESUME,    /* unfreeze the device */
     COPY_STEP_RESIZE,
-    COPY_STEP_VERIFY, /* compare the next slice of the copies */
-    COPY_STEP_FLUSH, /* flush the write cache before PROMOTE */
+    COPY_STEP_VERIFY,    /* compare the next slice of the copies */
+    COPY_STEP_FLUSH,     /* flush the write cache before PROMOTE */
     COPY_STEP_TEAR_DOWN, /* remove the DRBD device */
     COPY_STEP_DELETE,
     COPY_STEP_SET_ASIDE, /* keep an old copy as a separate volume */
@@ -145,7 +148,7 @@ struct copy_facts {
     bool has_ahead;    /* this daemon knows which files have been copied to the target */
     bool caught_up;    /* a moment ago, the copying had caught up with the tasks' writes */
     bool may_stop;     /* the tasks may be stopped: no task that must run only once is unfinished */
-    bool survey_due; /* it is time to check the free space */
+    bool survey_due;   /* it is time to check the free space */
     struct copy_memory memory;
 };
 

@@ -11,8 +11,8 @@
 
 #include "base/err.h"
 #include "node/storage/copies/copy_steps.h"
-#include "runtime/drbd/volume_conversion.h"
 #include "runtime/drbd/drbd.h"
+#include "runtime/drbd/volume_conversion.h"
 #include "store/replication/replication_size.h"
 
 struct copy_work {
@@ -28,9 +28,9 @@ struct copy_work {
     struct conversion *conversion;
     /* Results. */
     struct err err;
-    int64_t needed_bytes; /* the size that MEASURE or SURVEY asks for */
+    int64_t needed_bytes;       /* the size that MEASURE or SURVEY asks for */
     struct drbd_copy_info info; /* whether the copy's image file exists, and its size */
-    struct drbd_stamp stamp; /* the counter on the disk that detects a return to a snapshot */
+    struct drbd_stamp stamp;    /* the counter on the disk that detects a return to a snapshot */
     bool mounted;
     bool has_target; /* the directory or mount that receives a conversion's files exists */
     int percent;     /* the progress of COPY_AHEAD */

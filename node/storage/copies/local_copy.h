@@ -8,7 +8,9 @@
  * A "step" is one action on the copy, such as attaching or mounting it. The DRBD device and the
  * file system each have a "lane", which runs one step at a time. The "row" is the volume's record
  * in the cluster's state. A "stamp" is a counter that is raised on the disk now and then, to detect
- * a disk that went back to a snapshot. A "conversion" copies the files from or to an ordinary volume, in passes. The two copies are compared piece by piece, in "slices". A "boot time" is a time on the clock that counts from the machine's boot.
+ * a disk that went back to a snapshot. A "conversion" copies the files from or to an ordinary
+ * volume, in passes. The two copies are compared piece by piece, in "slices". A "boot time" is a
+ * time on the clock that counts from the machine's boot.
  */
 #ifndef WHERRY_NODE_STORAGE_COPIES_LOCAL_COPY_H
 #define WHERRY_NODE_STORAGE_COPIES_LOCAL_COPY_H
@@ -22,8 +24,8 @@ struct lane {
     enum copy_step last;   /* the step that began last */
     int64_t repeat_ms;     /* boot time before which @last is not repeated */
     enum copy_step failed; /* the step that failed; if it is COPY_STEP_NONE, @error is "" */
-    int failures; /* how often @failed has failed; the count is capped */
-    int64_t retry_ms; /* boot time before which @failed is not tried again */
+    int failures;          /* how often @failed has failed; the count is capped */
+    int64_t retry_ms;      /* boot time before which @failed is not tried again */
     char error[REPLICATION_ERROR_MAX];
 };
 
@@ -31,9 +33,9 @@ struct local_copy {
     struct local_copy *next;
     struct daemon *daemon;
     struct drbd_copy drbd; /* drbd.minor is -1 while the device number is unknown */
-    int references; /* the owner, and each step or report that is under way */
-    bool stopped; /* local_copy_free() was called */
-    bool acting; /* if false, the disk is only inspected, and no step is taken */
+    int references;        /* the owner, and each step or report that is under way */
+    bool stopped;          /* local_copy_free() was called */
+    bool acting;           /* if false, the disk is only inspected, and no step is taken */
     /* The number of copies on this node; with many, each is stamped and compared less often. */
     int64_t copies_here;
 

@@ -3,10 +3,11 @@
  * disk_scan - measure what one stack has on this node's disk, and set the kernel's limit for it.
  *
  * A stack's data is a set of "parts": its volumes, and each container's writable layer, logs and
- * files from the Compose directory. If the file system has project quotas (the kernel's limits for a set of directories, as in XFS and ext4),
- * volumes and layers "join" the stack's quota project just before a task starts on them, and the
- * kernel counts them. All other parts are measured by walking their directories. The project's
- * limit is the stack's allowance minus the size of those other parts.
+ * files from the Compose directory. If the file system has project quotas (the kernel's limits for
+ * a set of directories, as in XFS and ext4), volumes and layers "join" the stack's quota project
+ * just before a task starts on them, and the kernel counts them. All other parts are measured by
+ * walking their directories. The project's limit is the stack's allowance minus the size of those
+ * other parts.
  *
  * Blocking; any thread.
  */

@@ -6,11 +6,12 @@
  *     START ──► RUN (a->step is 1) ──exit 0──► START ──► … ──► RUN (a->step is 0)
  *                 └──failed──► the restart policy, and then that step again
  *
- * @a is the agent, the state machine that runs the task, and START and RUN are two of its phases. a->step is the number of the current init container, or 0 for the main container. A step runs as the task's container
- * (runtime/container/lifecycle/init_container_step.h), so it passes the same checks before its
- * start (gate.h) and is stopped in the same ways. But during a step the task is reported as
- * starting, and runs no health checks or hooks. The number of the next step is read from the
- * runtime at each start. Loop thread.
+ * @a is the agent, the state machine that runs the task, and START and RUN are two of its phases.
+ * a->step is the number of the current init container, or 0 for the main container. A step runs as
+ * the task's container (runtime/container/lifecycle/init_container_step.h), so it passes the same
+ * checks before its start (gate.h) and is stopped in the same ways. But during a step the task is
+ * reported as starting, and runs no health checks or hooks. The number of the next step is read
+ * from the runtime at each start. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_AGENT_AGENT_INIT_CONTAINERS_H
 #define WHERRY_NODE_TASK_AGENT_AGENT_INIT_CONTAINERS_H

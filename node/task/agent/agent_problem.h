@@ -36,13 +36,13 @@ struct agent_problem {
     struct task_problem crashes; /* the latest series of crashes, even a single or past one */
     bool looping;                /* that series is reported as a crash loop */
     int64_t calm_since_ms;       /* the start of this run, or its last crash */
-    struct task_problem health; /* the health check has not passed */
-    struct task_problem ports; /* nothing listens on a port */
-    int64_t ports_due_ms; /* when the ports are checked next */
-    int64_t ports_since_ms; /* SILENT_PORT_MS and WRONG_PORT_MS count from this time */
-    bool ports_missed;      /* the last check found a closed port, which may be just a reload */
+    struct task_problem health;  /* the health check has not passed */
+    struct task_problem ports;   /* nothing listens on a port */
+    int64_t ports_due_ms;        /* when the ports are checked next */
+    int64_t ports_since_ms;      /* SILENT_PORT_MS and WRONG_PORT_MS count from this time */
+    bool ports_missed; /* the last check found a closed port, which may be just a reload */
     struct task_problem reported; /* the worst of these problems, which the cluster is told */
-    char *last_failure; /* NULL if the task has not failed, or has recovered */
+    char *last_failure;           /* NULL if the task has not failed, or has recovered */
 };
 
 /* Initialize @p from the problem and last failure in @stored, which an earlier daemon or the

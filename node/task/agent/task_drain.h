@@ -13,7 +13,8 @@
  * If the service sets a fixed drain time, open requests are not counted. That time starts when all
  * nodes have stopped sending.
  *
- * A node that is asked keeps no state: the question is repeated until the answer is final. Loop thread.
+ * A node that is asked keeps no state: the question is repeated until the answer is final. Loop
+ * thread.
  */
 #ifndef WHERRY_NODE_TASK_AGENT_TASK_DRAIN_H
 #define WHERRY_NODE_TASK_AGENT_TASK_DRAIN_H

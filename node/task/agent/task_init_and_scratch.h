@@ -4,7 +4,8 @@
  * (store/spec/pod_spec.h).
  *
  * A "step" is an init container, numbered from 1. Step 0 is the main container. A "scratch
- * directory" is a temporary directory that a task's containers share, like emptyDir in Kubernetes. The functions are named task_pod_*(), because both features come from Kubernetes' pods.
+ * directory" is a temporary directory that a task's containers share, like emptyDir in Kubernetes.
+ * The functions are named task_pod_*(), because both features come from Kubernetes' pods.
  *
  * These functions block, and any thread may call them, except where it says otherwise.
  */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_variables - computes variables such as $(task.address), which a task can use in its command and environment if its spec turns on their expansion (spec.expand). The code calls these variables "facts".
+ * task_variables - computes variables such as $(task.address), which a task can use in its command
+ * and environment if its spec turns on their expansion (spec.expand). The code calls these
+ * variables "facts".
  *
  * The runtime substitutes these values, together with the values of the task's secrets
  * (runtime/container/expand_variables.h). Pure; any thread.
@@ -27,8 +29,9 @@ struct task_place {
     const char *node_address;
 };
 
-/* Fill @ret_facts with the variables task.name, task.slot, task.index, task.id, task.address, node.name,
- * node.address, service.name and stack.name. The caller releases it with record_release(). */
+/* Fill @ret_facts with the variables task.name, task.slot, task.index, task.id, task.address,
+ * node.name, node.address, service.name and stack.name. The caller releases it with
+ * record_release(). */
 void task_facts_of(const struct task_place *place, struct task_facts *ret_facts);
 
 #endif

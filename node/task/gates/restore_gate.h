@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restore_gate - keep tasks stopped while they wait for their data to be restored from a backup (store/offsite/offsite_restores.h).
+ * restore_gate - keep tasks stopped while they wait for their data to be restored from a backup
+ * (store/offsite/offsite_restores.h).
  *
  * The gate depends only on the cluster's state, so it stays closed through restarts and on every
  * node. The tasks stop and start again in the way that volume_hold.h describes. Loop thread.

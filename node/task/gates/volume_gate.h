@@ -2,8 +2,9 @@
 /*
  * volume_gate - a task starts only while its replicated volumes are mounted on this node.
  *
- * The gate closes as soon as the row asks tasks to stop, as it does to move or convert the volume, so no task can begin to use the volume
- * after that. node/storage/copies mounts the volumes. Loop thread.
+ * The gate closes as soon as the row asks tasks to stop, as it does to move or convert the volume,
+ * so no task can begin to use the volume after that. node/storage/copies mounts the volumes. Loop
+ * thread.
  *
  * A gate (gate.h) is a check that can delay a task, and is "closed" while it does so. "The row" is
  * the volume's record in the cluster's state.

@@ -2,10 +2,11 @@
 /*
  * ended_task_log - what is left on disk of a task whose container was removed.
  *
- * The code calls such a task an "earlier task". Its log directory is kept as stopped/tTASK-SERVICE-SLOT, where SLOT is its replica's
- * number. The file "task" in that directory holds a struct earlier_task. Nothing is synced to disk,
- * and release 0.10.0 wrote no such file, so the directory's name must be enough to read the log.
- * Blocking, except for earlier_task_name(); any thread.
+ * The code calls such a task an "earlier task". Its log directory is kept as
+ * stopped/tTASK-SERVICE-SLOT, where SLOT is its replica's number. The file "task" in that directory
+ * holds a struct earlier_task. Nothing is synced to disk, and release 0.10.0 wrote no such file, so
+ * the directory's name must be enough to read the log. Blocking, except for earlier_task_name();
+ * any thread.
  */
 #ifndef WHERRY_NODE_TASK_HISTORY_ENDED_TASK_LOG_H
 #define WHERRY_NODE_TASK_HISTORY_ENDED_TASK_LOG_H
@@ -41,7 +42,7 @@ struct earlier_task {
     enum task_state state;
     int64_t exit_code;
     char *message; /* the task's last status message, with secrets masked */
-    char *reason; /* why it ended, as the name of a code in base/reason.h */
+    char *reason;  /* why it ended, as the name of a code in base/reason.h */
     bool stopped;  /* it ended because its service was stopped */
     int64_t bytes; /* its size on disk, which is measured again when it is loaded */
 } RECORD(earlier_task);

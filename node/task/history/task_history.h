@@ -2,8 +2,9 @@
 /*
  * task_history - the tasks that this node has removed, with their logs.
  *
- * Each is an "earlier task" (ended_task_log.h). The cluster's state forgets a task once it has ended, so readers ask every node, with the API
- * call logs.kept. Whoever removes a container does this:
+ * Each is an "earlier task" (ended_task_log.h). The cluster's state forgets a task once it has
+ * ended, so readers ask every node, with the API call logs.kept. Whoever removes a container does
+ * this:
  *
  *     task_history_begin(agent, &task);      on the loop
  *     earlier_task_keep(rt, id, &task);      in the job, before container_remove()

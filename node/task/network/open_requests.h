@@ -38,7 +38,7 @@ enum {
 struct open_requests {
     struct open_request *seen; /* the connections seen so far, by connection ID */
     size_t seen_n;
-    bool started; /* open_requests_update() has been called before */
+    bool started;    /* open_requests_update() has been called before */
     bool is_patient; /* set by the caller: a response may go on beyond OPEN_REQUEST_MS */
 };
 

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * quota_cgroup_limits - one pass over this node's quotas: measure their tasks, and set the kernel's limits.
+ * quota_cgroup_limits - one pass over this node's quotas: measure their tasks, and set the kernel's
+ * limits.
  *
- * A quota limits what a stack, or all stacks of an API token together, may use in the cluster. One pass is called a "round":
+ * A quota limits what a stack, or all stacks of an API token together, may use in the cluster. One
+ * pass is called a "round":
  *
  *     quota_round_read (loop) → quota_round_run (worker), any number of times → quota_round_free
  *
@@ -34,17 +36,17 @@ struct pool_history {
     /* The memory that the kernel allows the cgroup and the strays together. */
     int64_t allowed_bytes;
     struct group_limits written; /* the limits that were last written to the cgroup */
-    bool is_written; /* that write succeeded, so the cgroup has these limits */
-    int failures;              /* the number of consecutive rounds that failed */
-    int64_t sampled_ms;        /* boot time at which CPU throttling was last sampled */
-    int64_t throttled_periods; /* the kernel's count of throttled periods at @sampled_ms */
-    bool throttled; /* the CPU limit held the pool back for much of the last sample */
-    bool forks_refused; /* the pool is at or near its process limit */
+    bool is_written;             /* that write succeeded, so the cgroup has these limits */
+    int failures;                /* the number of consecutive rounds that failed */
+    int64_t sampled_ms;          /* boot time at which CPU throttling was last sampled */
+    int64_t throttled_periods;   /* the kernel's count of throttled periods at @sampled_ms */
+    bool throttled;              /* the CPU limit held the pool back for much of the last sample */
+    bool forks_refused;          /* the pool is at or near its process limit */
 };
 
 /* A quota that has tasks on this node. */
 struct quota_pool {
-    struct stack_quota row; /* the quota as the cluster's state stores it */
+    struct stack_quota row;          /* the quota as the cluster's state stores it */
     const struct quota_grant *grant; /* points into @row; NULL if this node has no grant yet */
     struct quota_node_part part;     /* the part of the quota that this node is due */
     char *group;                     /* the path of the pool's cgroup */

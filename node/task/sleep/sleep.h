@@ -15,8 +15,10 @@
  * sleep_gate (gate.h) stops the task and delays its next start. This header has the other functions
  * that the task's agent @a calls. Loop thread.
  *
- * A "sleeper" is a task that has spec.sleep, and struct sleeper is its sleep state. It sleeps either "frozen" (its processes are suspended, as by `docker pause`) or "stopped" (its container has exited, and is started again on a request). A gate is a check by which the agent, the task's state
- * machine, delays a start or stops a run.
+ * A "sleeper" is a task that has spec.sleep, and struct sleeper is its sleep state. It sleeps
+ * either "frozen" (its processes are suspended, as by `docker pause`) or "stopped" (its container
+ * has exited, and is started again on a request). A gate is a check by which the agent, the task's
+ * state machine, delays a start or stops a run.
  */
 #ifndef WHERRY_NODE_TASK_SLEEP_SLEEP_H
 #define WHERRY_NODE_TASK_SLEEP_SLEEP_H

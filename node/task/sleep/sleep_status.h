@@ -16,7 +16,8 @@ struct daemon;
 struct task;
 
 enum {
-    /* A node below this feature level, which means an older release, cannot be asked to wake a task. */
+    /* A node below this feature level, which means an older release, cannot be asked to wake a
+     * task. */
     SLEEP_WAKE_LEVEL = 11,
 };
 
@@ -26,7 +27,7 @@ enum sleep_shown {
     SHOWN_FROZEN,
     SHOWN_SWAPPED, /* frozen and swapped out */
     SHOWN_STOPPED,
-    SHOWN_QUEUED, /* a request has come, but memory is short */
+    SHOWN_QUEUED,   /* a request has come, but memory is short */
     SHOWN_STARTING, /* it was stopped, and is starting again */
 } WORDS(sleep_shown);
 
@@ -34,7 +35,7 @@ struct sleep_entry {
     int64_t task_id;
     enum sleep_shown state;
     enum awake_cause cause; /* for SHOWN_AWAKE: why the task is awake */
-    int64_t since_ms; /* the wall-clock time at which it entered this state */
+    int64_t since_ms;       /* the wall-clock time at which it entered this state */
 } RECORD(sleep_entry);
 
 /* The tasks of one node, except those that are awake because they have traffic. */

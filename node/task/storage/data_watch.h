@@ -31,12 +31,12 @@ struct daemon;
  * otherwise. */
 struct watched {
     struct daemon *daemon;
-    char *key; /* the item's name, which is unique among all kinds */
-    void *data;       /* data_bytes of memory that the kind may write; zeroed at first */
-    int inotify_fd;   /* for work(); -1 if there is none */
-    uint64_t changed; /* the tables that have changed since the last prepare() */
-    bool has_event;   /* inotify has reported an event since the last prepare() */
-    bool is_checking; /* a check of this item is under way */
+    char *key;         /* the item's name, which is unique among all kinds */
+    void *data;        /* data_bytes of memory that the kind may write; zeroed at first */
+    int inotify_fd;    /* for work(); -1 if there is none */
+    uint64_t changed;  /* the tables that have changed since the last prepare() */
+    bool has_event;    /* inotify has reported an event since the last prepare() */
+    bool is_checking;  /* a check of this item is under way */
     bool is_proposing; /* a change from watched_propose() awaits the cluster's answer */
     bool is_reported;  /* its last proposal was accepted; the kind may clear this */
 };
@@ -86,7 +86,8 @@ void watched_check_now(struct watched *item);
 /* Make @item due as soon as the gap_ms of its kind allows. */
 void watched_touch(struct watched *item);
 
-/* Make @item due at the next multiple of @period_ms, as controller_tick() does, so that all periodic work wakes an idle daemon only once. */
+/* Make @item due at the next multiple of @period_ms, as controller_tick() does, so that all
+ * periodic work wakes an idle daemon only once. */
 void watched_tick(struct watched *item, int64_t period_ms);
 
 /* Return true if a check of @item has been asked for. */

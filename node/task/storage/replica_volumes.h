@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * replica_volumes - the per-replica volumes of a stateful task on this node's disk. Each replica of the service has its own volume of each name, as with a StatefulSet in Kubernetes.
+ * replica_volumes - the per-replica volumes of a stateful task on this node's disk. Each replica of
+ * the service has its own volume of each name, as with a StatefulSet in Kubernetes.
  *
  * They are slot volumes (slot_mounts.h) that are identified by their name instead of a mount path,
  * so the slot gate copies and claims them with the slot's other volumes. They are listed from the

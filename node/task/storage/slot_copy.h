@@ -42,9 +42,9 @@ bool slot_source_is_live(const struct slot_source *source);
 struct slot_copier *slot_copier_new(const struct slot_source *source, const struct slot_copy *from,
                                     const struct slot_owner *owner);
 
-/* Copy the volumes while the old task still runs, as transfer_catch_up() does: in repeated passes, until another pass would hardly reduce what is left.
- * slot_source_is_live() must be true. A failure deletes what was copied, and then the copier can
- * only be freed. */
+/* Copy the volumes while the old task still runs, as transfer_catch_up() does: in repeated passes,
+ * until another pass would hardly reduce what is left. slot_source_is_live() must be true. A
+ * failure deletes what was copied, and then the copier can only be freed. */
 int slot_copier_catch_up(struct slot_copier *copier, struct err *err);
 
 /* Copy the rest, or everything if the source has forgotten the earlier passes, and replace the
@@ -52,8 +52,9 @@ int slot_copier_catch_up(struct slot_copier *copier, struct err *err);
  * is REASON_NO_SUCH_VOLUME or REASON_STORAGE_MISSING. */
 int slot_copier_finish(struct slot_copier *copier, struct err *err);
 
-/* Free @copier without blocking. With @tells_source, the source node is told that the copy is over; set it unless the daemon is stopping. Returns the directory
- * in which files may be left, which the caller deletes and frees. */
+/* Free @copier without blocking. With @tells_source, the source node is told that the copy is over;
+ * set it unless the daemon is stopping. Returns the directory in which files may be left, which the
+ * caller deletes and frees. */
 char *slot_copier_free(struct slot_copier *copier, bool tells_source);
 
 #endif

@@ -14,7 +14,9 @@
  * Blocking, except slot_owner_of(); any thread.
  *
  * A "slot" is the place of one replica in a service. Its volumes outlive each task, and are the
- * anonymous volumes and the VOLUMEs of the image. Their names contain a "generation", which changes when the slot moves to another node or when a user asks for empty volumes. The "owner" (struct slot_owner) names one slot and generation.
+ * anonymous volumes and the VOLUMEs of the image. Their names contain a "generation", which changes
+ * when the slot moves to another node or when a user asks for empty volumes. The "owner" (struct
+ * slot_owner) names one slot and generation.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_SLOT_MOUNTS_H
 #define WHERRY_NODE_TASK_STORAGE_SLOT_MOUNTS_H
@@ -42,7 +44,7 @@ struct slot_mounts {
      * when it is rescued. */
     char **targets;
     size_t targets_n;
-    bool legacy; /* it is a legacy container, whose data has yet to be rescued */
+    bool legacy;  /* it is a legacy container, whose data has yet to be rescued */
     bool has_own; /* the container mounts volumes that are removed with it */
 };
 

@@ -31,8 +31,8 @@ enum slot_move_state {
 struct slot_move_status {
     enum slot_move_state state;
     struct slot_copy from; /* the node and the volumes that are copied from */
-    int64_t percent; /* the progress of the copy */
-    struct err err; /* why it has failed */
+    int64_t percent;       /* the progress of the copy */
+    struct err err;        /* why it has failed */
 };
 
 /* Called when the status of a move has changed. If the move is done or has failed, the callback

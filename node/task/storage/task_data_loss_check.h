@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_data_loss_check - keeps a container from starting on a volume or host path that has lost its data
- * (runtime/volume/data_loss_guard.h).
+ * task_data_loss_check - keeps a container from starting on a volume or host path that has lost its
+ * data (runtime/volume/data_loss_guard.h).
  *
  * The list of mounts is read from the cluster's state on the loop thread, and then used on a worker
  * thread.
@@ -21,8 +21,8 @@ struct daemon;
 /* A volume or host path that the task mounts. */
 struct stored_mount {
     struct storage_use use; /* which volume or host path it is, and how to check it */
-    char *subpath; /* the directory in it that is mounted; "" for all of it */
-    char *target; /* the path in the container; "" if only an init container mounts it */
+    char *subpath;          /* the directory in it that is mounted; "" for all of it */
+    char *target;           /* the path in the container; "" if only an init container mounts it */
     /* Set for a host path of a container that is removed when it exits. Such a path is often a
      * build's output, which users delete between runs, so it is checked but gets no record. */
     bool check_only;

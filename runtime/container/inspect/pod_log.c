@@ -77,9 +77,12 @@ int container_reopen_log(struct runtime *rt, const char *id, struct err *err)
         return err_set(err, ERR_INVALID, "cannot reopen the log: container %s has no log path", id);
     const int answer = ask_shim(dir_fd);
     if (answer > 0) /* never ERR_NOTFOUND, which is about the container */
-        return err_set(err, ERR_IO, "cannot reopen the log of container %s: %s", id, strerror(answer));
+        return err_set(err, ERR_IO, "cannot reopen the log of container %s: %s", id,
+                       strerror(answer));
     if (answer < 0 && (rv = check_running(rt, id, err)) == 0)
         return err_set(err, ERR_UNAVAILABLE,
-                       "cannot reopen the log: the process that supervises container %s (its shim) is not responding", id);
+                       "cannot reopen the log: the process that supervises container %s (its shim) "
+                       "is not responding",
+                       id);
     return rv;
 }

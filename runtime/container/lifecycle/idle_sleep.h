@@ -2,14 +2,15 @@
 /*
  * idle_sleep - freeze or stop an idle container (a "sleeper"), and wake it when it is needed.
  *
- * A "paused" container is frozen too, but because a user asked for it (`docker pause`). A frozen sleeper has the file SHIM_FILE_ASLEEP, which distinguishes it from a paused container.
- * The file is removed only under the lock of the container's state directory. An exec, a signal or
- * a request removes it and thaws the container. A pause removes it and leaves the container frozen,
- * so that no request can end a pause.
+ * A "paused" container is frozen too, but because a user asked for it (`docker pause`). A frozen
+ * sleeper has the file SHIM_FILE_ASLEEP, which distinguishes it from a paused container. The file
+ * is removed only under the lock of the container's state directory. An exec, a signal or a request
+ * removes it and thaws the container. A pause removes it and leaves the container frozen, so that
+ * no request can end a pause.
  *
  * A stopped sleeper has a marker file on disk, its "stop note". While the note exists, the
- * container can be started again with the same run number (which counts the container's starts), so a wake-up does not count as a restart
- * and continues the same log.
+ * container can be started again with the same run number (which counts the container's starts), so
+ * a wake-up does not count as a restart and continues the same log.
  *
  * Each wake-up touches the container's file in container_exits_dir(), so that watchers notice it.
  * Blocking; any thread.

@@ -3,8 +3,9 @@
  * init_container_step - run init containers ("steps") in a container's place, before its main
  * program.
  *
- * A step has its own image, spec and writable layer, but the container's ID, cgroup, log and run number (which counts the container's starts). So any operation that stops, kills, limits, adopts or removes the container also applies
- * to a running step.
+ * A step has its own image, spec and writable layer, but the container's ID, cgroup, log and run
+ * number (which counts the container's starts). So any operation that stops, kills, limits, adopts
+ * or removes the container also applies to a running step.
  *
  *     container_start_step(1) → EXITED 0 → container_start_step(2) → … → container_start()
  *

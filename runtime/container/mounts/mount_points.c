@@ -61,7 +61,8 @@ static int make_point(const struct container_spec *spec, const char *target, boo
     int rv = folder ? rootfs_mkdirs(fd, path, 0, 0, 0, &why) : make_file(fd, path, &why);
     if (rv < 0)
         return err_set_from(err, &why, rv,
-                            "mounts: cannot create the mount point %.80s inside the read-only mount of %.80s: %.100s",
+                            "mounts: cannot create the mount point %.80s inside the read-only "
+                            "mount of %.80s: %.100s",
                             target, above->source, why.msg);
     return 0;
 }

@@ -2,10 +2,11 @@
 /*
  * cni - attach a pod to a network and detach it, by running CNI plugins (SPEC.md 1.1, section 3).
  *
- * CNI is the Container Network Interface. Its plugins are programs that connect a pod when they are run with the command ADD, and disconnect it with DEL.
+ * CNI is the Container Network Interface. Its plugins are programs that connect a pod when they are
+ * run with the command ADD, and disconnect it with DEL.
  *
- * An "attachment" describes the connection of one pod. It is a JSON object with all that DEL needs. The caller stores it durably before ADD,
- * and again with the result:
+ * An "attachment" describes the connection of one pod. It is a JSON object with all that DEL needs.
+ * The caller stores it durably before ADD, and again with the result:
  *
  *     "config"        the network configuration list (cni_config.h)
  *     "args"          the value of the variable CNI_ARGS

@@ -120,7 +120,8 @@ static int set_namespaces(const struct spec_draft *d, const struct sandbox_entry
                        "(hostNetwork: true)");
     if (d->isolated && (pid == CRI_MODE(NODE) || pid == CRI_MODE(TARGET) || ipc == CRI_MODE(NODE)))
         return err_set(err, ERR_UNSUPPORTED,
-                       "a container of runtime class %s cannot join the PID or IPC namespace of the host or of another container",
+                       "a container of runtime class %s cannot join the PID or IPC namespace of "
+                       "the host or of another container",
                        sandbox->runtime);
     spec->netns = sandbox->sandbox.netns;
     if (!*spec->netns)

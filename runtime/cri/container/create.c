@@ -9,8 +9,8 @@
 #include "runtime/cri/container/record.h"
 #include "runtime/cri/container/status.h"
 #include "runtime/cri/image/images.h"
-#include "runtime/cri/pod/record_file.h"
 #include "runtime/cri/pod/gvisor_addresses.h"
+#include "runtime/cri/pod/record_file.h"
 #include "runtime/cri/pod/table.h"
 #include "runtime/image/image.h"
 

@@ -58,8 +58,8 @@ static int run_step(const struct sandbox_entry *entry, const struct step *step, 
     if (status == ERR_NOTFOUND)
         return err_set(err, ERR_UNAVAILABLE, "gVisor pods need the program ip; install iproute2");
     if (status > 0)
-        return err_set(err, ERR_FAILED, "cannot %s the gVisor pod's network settings (%s): %.*s", saves ? "save" : "restore",
-                       step->file, (int)strcspn(text, "\n"), text);
+        return err_set(err, ERR_FAILED, "cannot %s the gVisor pod's network settings (%s): %.*s",
+                       saves ? "save" : "restore", step->file, (int)strcspn(text, "\n"), text);
     return status;
 }
 

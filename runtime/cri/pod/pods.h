@@ -2,7 +2,8 @@
 /*
  * pods - the sandboxes and containers of wherry-cri, and how to look them up.
  *
- * A "sandbox" is what the containers of one Kubernetes pod share: its namespaces, network and parent cgroup. The kubelet creates it first, and then creates the containers in it.
+ * A "sandbox" is what the containers of one Kubernetes pod share: its namespaces, network and
+ * parent cgroup. The kubelet creates it first, and then creates the containers in it.
  *
  * All sandboxes and containers are kept in memory. A lookup returns a counted reference: the struct
  * stays valid until the reference is released, even if the sandbox or container is removed

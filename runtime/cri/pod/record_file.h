@@ -2,8 +2,9 @@
 /*
  * record_file - helpers to read and write the stored records of sandboxes and containers.
  *
- * A "record" is what wherry-cri stores about a sandbox or container, to know it again after a restart. It is a JSON object with a "version". The kubelet's protobuf messages are stored in it as
- * base64 of their wire format.
+ * A "record" is what wherry-cri stores about a sandbox or container, to know it again after a
+ * restart. It is a JSON object with a "version". The kubelet's protobuf messages are stored in it
+ * as base64 of their wire format.
  */
 #ifndef WHERRY_RUNTIME_CRI_POD_RECORD_FILE_H
 #define WHERRY_RUNTIME_CRI_POD_RECORD_FILE_H
@@ -13,7 +14,7 @@
 #include <jansson.h>
 
 enum {
-    STORED_VERSION = 1, /* the "version" of the records that this release writes */
+    STORED_VERSION = 1,          /* the "version" of the records that this release writes */
     STORED_BYTES_MAX = 32 << 20, /* the largest record */
 };
 

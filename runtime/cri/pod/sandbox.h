@@ -2,7 +2,9 @@
 /*
  * sandbox - the CRI's calls for pod sandboxes (api.proto has their contracts).
  *
- * A "sandbox" is what the containers of one Kubernetes pod share: its namespaces, network and parent cgroup. Its "record" is the file that describes it (sandbox_record.h). CNI ADD and DEL run the plugins that connect it to the network and disconnect it (cni/cni.h).
+ * A "sandbox" is what the containers of one Kubernetes pod share: its namespaces, network and
+ * parent cgroup. Its "record" is the file that describes it (sandbox_record.h). CNI ADD and DEL run
+ * the plugins that connect it to the network and disconnect it (cni/cni.h).
  *
  * The calls take these steps, in order:
  *

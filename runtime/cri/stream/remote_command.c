@@ -4,10 +4,10 @@
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "runtime/cri/stream/client.h"
+#include "runtime/cri/stream/http_upgrade.h"
+#include "runtime/cri/stream/pending_requests.h"
 #include "runtime/cri/stream/shim_connection.h"
 #include "runtime/cri/stream/terminal_size.h"
-#include "runtime/cri/stream/pending_requests.h"
-#include "runtime/cri/stream/http_upgrade.h"
 
 enum {
     INPUT_BYTES = 64 << 10, /* the client is not read while more than this waits */
@@ -221,7 +221,8 @@ static int relay(struct session *s, struct err *err)
     if (s->command.state != COMMAND_LOST)
         return 0;
     if (s->ticket->kind == TICKET_ATTACH && !s->command.welcome)
-        return err_set(err, ERR_BUSY, "cannot attach: too many clients are attached, or the container has exited");
+        return err_set(err, ERR_BUSY,
+                       "cannot attach: too many clients are attached, or the container has exited");
     return err_set(err, ERR_FAILED,
                    "lost the connection to the process's shim (its supervisor), so its exit status "
                    "is unknown");

@@ -28,7 +28,8 @@ enum command_state {
     COMMAND_LOST,   /* the shim is gone, or has refused us */
 };
 
-/* The connection, and the process at its other end: a new command, or the container's first process. */
+/* The connection, and the process at its other end: a new command, or the container's first
+ * process. */
 struct command {
     enum command_state state;
     int exit_code;

@@ -4,11 +4,11 @@
 #include "base/base.h"
 #include "runtime/cri/pod/pods.h"
 #include "runtime/cri/stream/exec_sync.h"
+#include "runtime/cri/stream/pending_requests.h"
 #include "runtime/cri/stream/pod_dial.h"
 #include "runtime/cri/stream/port_forward.h"
 #include "runtime/cri/stream/remote_command.h"
 #include "runtime/cri/stream/stream_server.h"
-#include "runtime/cri/stream/pending_requests.h"
 
 enum {
     COMMAND_MAX_BYTES = 1 << 20, /* with a pointer and a 0 for each word, as the kernel counts */

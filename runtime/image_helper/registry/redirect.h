@@ -28,7 +28,8 @@ struct redirect *redirect_new(const struct settings *settings);
 /* Free the table @guide, which may be NULL, and overwrite its secrets. */
 void redirect_free(struct redirect *guide);
 
-/* Find the endpoint and session for the host of @url in the table @guide, adding the host if it is new. ERR_TOOBIG if there are too many hosts. */
+/* Find the endpoint and session for the host of @url in the table @guide, adding the host if it is
+ * new. ERR_TOOBIG if there are too many hosts. */
 int redirect_find(struct redirect *guide, const char *url, struct guided *ret, struct err *err);
 
 #endif

@@ -41,8 +41,9 @@ struct egress_filter *egress_filter_new(struct ruleset_memory *main);
 /* Free @filter, which must not be NULL. Its rules stay in the kernel. */
 void egress_filter_free(struct egress_filter *filter);
 
-/* Enforce the egress rules in @plan, the desired network configuration of this node. @addresses are this node's own addresses. On failure, the
- * containers that have an egress rule are removed from @plan, so that they are disconnected. */
+/* Enforce the egress rules in @plan, the desired network configuration of this node. @addresses are
+ * this node's own addresses. On failure, the containers that have an egress rule are removed from
+ * @plan, so that they are disconnected. */
 int egress_filter_sync(struct egress_filter *filter, struct netplan *plan,
                        const struct netaddresses *addresses, struct err *err);
 

@@ -3,7 +3,10 @@
  * flow - which connections may take the fast path, and what happens to their packets there.
  *
  * The fast path (fastpath.h) forwards packets with BPF programs, past routing and the firewall. A
- * flow is one direction of a TCP connection over IPv4 between two containers of one network. A "report" tells the daemon that a connection is busy, and a "target" is a container or service address that flows can lead to. "Translation" is the connection's NAT. The structs of keys, flows and reports are shared with the BPF programs (flow_programs.h). Pure.
+ * flow is one direction of a TCP connection over IPv4 between two containers of one network. A
+ * "report" tells the daemon that a connection is busy, and a "target" is a container or service
+ * address that flows can lead to. "Translation" is the connection's NAT. The structs of keys, flows
+ * and reports are shared with the BPF programs (flow_programs.h). Pure.
  */
 #ifndef WHERRY_RUNTIME_NET_FASTPATH_FLOW_H
 #define WHERRY_RUNTIME_NET_FASTPATH_FLOW_H
@@ -85,8 +88,9 @@ struct flow_targets {
     uint32_t mesh_index; /* the WireGuard device; 0: flows use only the VXLAN device */
 };
 
-/* Fill @targets with the service addresses of @plan (this node's desired network configuration), and with the containers that @plan routes over
- * one of @devs, the devices that have the fast path. Free the result with flow_targets_release().
+/* Fill @targets with the service addresses of @plan (this node's desired network configuration),
+ * and with the containers that @plan routes over one of @devs, the devices that have the fast path.
+ * Free the result with flow_targets_release().
  */
 void flow_targets_init(struct flow_targets *targets, const struct netplan *plan,
                        const struct netdevs *devs);

@@ -12,7 +12,9 @@
  * All changes are made by running iptables, because nothing else should write its rules. It has an
  * nftables and a legacy variant (iptables-legacy), each for IPv4 and IPv6.
  *
- * To "open" the firewall is to add our rules, and to "close" it is to remove them. The "mesh" is the WireGuard tunnels between nodes. These functions act on the calling thread's network namespace.
+ * To "open" the firewall is to add our rules, and to "close" it is to remove them. The "mesh" is
+ * the WireGuard tunnels between nodes. These functions act on the calling thread's network
+ * namespace.
  */
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_IPTABLES_H
 #define WHERRY_RUNTIME_NET_FIREWALL_IPTABLES_H

@@ -3,8 +3,9 @@
  * nft_dynamic - parts of an nftables table (nft.h) whose content the kernel changes as packets
  * pass.
  *
- * A "dynamic set" is a set to which rules add elements, each with a timeout. Its elements are not part of the digest that identifies the table's version, and
- * are lost when the table is replaced as a whole.
+ * A "dynamic set" is a set to which rules add elements, each with a timeout. Its elements are not
+ * part of the digest that identifies the table's version, and are lost when the table is replaced
+ * as a whole.
  */
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_NFT_DYNAMIC_H
 #define WHERRY_RUNTIME_NET_FIREWALL_NFT_DYNAMIC_H

@@ -4,7 +4,8 @@
  * restores update those sources.
  *
  * A git source is a repository that a stack is deployed from, and a preview is a temporary stack
- * for one of its branches (store/git/git_source.h). A @row is the stored deploy state of one such stack or preview. @apply is the change to the cluster's state that is being applied.
+ * for one of its branches (store/git/git_source.h). A @row is the stored deploy state of one such
+ * stack or preview. @apply is the change to the cluster's state that is being applied.
  */
 #ifndef WHERRY_STORE_APPLY_GIT_APPLY_GIT_H
 #define WHERRY_STORE_APPLY_GIT_APPLY_GIT_H
@@ -24,8 +25,9 @@ void git_sources_refound(struct apply *apply);
 void git_stack_enter(struct apply *apply, struct git_stack *row, enum git_state state);
 
 /* Schedule another deploy of @row, because CI may have pushed an image for it. A commit that was
- * not applied is retried, unless it waits for a user to accept a danger that the checks before the deploy found. For an applied
- * commit, the deploy looks for new images. Returns true if the caller has to write the row. */
+ * not applied is retried, unless it waits for a user to accept a danger that the checks before the
+ * deploy found. For an applied commit, the deploy looks for new images. Returns true if the caller
+ * has to write the row. */
 bool git_stack_look_again(struct apply *apply, struct git_stack *row);
 
 /* Stop the services of the preview of @row, or start them if @start is true. */

@@ -274,7 +274,8 @@ static int weigh_all(struct apply *apply, const struct change_ingress_weight *ch
     record_free_list(&service_type, services, n);
     if (rv >= 0 && shared == 0)
         return err_set(err, ERR_INVALID,
-                       "cannot set weights: %s.%s does not share an address (host name and path) with %s; see 'wherry ingress ls'",
+                       "cannot set weights: %s.%s does not share an address (host name and path) "
+                       "with %s; see 'wherry ingress ls'",
                        first->stack, first->name,
                        change->weights_n > 1 ? "all the other services" : "another service");
     return rv < 0 ? rv : 0;

@@ -3,8 +3,11 @@
  * route_weights - store the traffic weights that 'wherry ingress weight' and
  * 'wherry ingress promote' set.
  *
- * A "route" is a host name and path that the ingress sends to a service, and its "weight" is the service's share of those requests. The weights that these commands set are "overrides": they replace the weights in the service's spec until the next deploy. From feature level 10 (the version of the stored state that all nodes support) they are kept in the service's row, beside the spec. Below that level they are written
- * into the spec, and so into revisions.
+ * A "route" is a host name and path that the ingress sends to a service, and its "weight" is the
+ * service's share of those requests. The weights that these commands set are "overrides": they
+ * replace the weights in the service's spec until the next deploy. From feature level 10 (the
+ * version of the stored state that all nodes support) they are kept in the service's row, beside
+ * the spec. Below that level they are written into the spec, and so into revisions.
  */
 #ifndef WHERRY_STORE_APPLY_NETWORK_ROUTE_WEIGHTS_H
 #define WHERRY_STORE_APPLY_NETWORK_ROUTE_WEIGHTS_H

@@ -18,7 +18,10 @@ int backup_spec_validate(const struct spec *spec, const char *object, struct err
         !has_program(backup->restore, backup->restore_n))
         return err_set(err, ERR_INVALID, "%s: the dump or restore command is empty", object);
     if (backup->dump_n > 0 && backup->stop)
-        return err_set(err, ERR_INVALID, "%s: the backup settings cannot have both 'dump' and 'stop'; remove one of them", object);
+        return err_set(
+            err, ERR_INVALID,
+            "%s: the backup settings cannot have both 'dump' and 'stop'; remove one of them",
+            object);
     if (backup->restore_n > 0 && backup->dump_n == 0)
         return err_set(err, ERR_INVALID, "%s: a restore command requires a dump command", object);
     return 0;

@@ -24,7 +24,8 @@ int offsite_schedule_check(const char *schedule, struct err *err)
     if (!*schedule || str_equal(schedule, OFFSITE_OFF))
         return 0;
     if (strlen(schedule) > SCHEDULE_MAX)
-        return err_set(err, ERR_TOOBIG, "the backup schedule is too long (limit %d characters)", SCHEDULE_MAX);
+        return err_set(err, ERR_TOOBIG, "the backup schedule is too long (limit %d characters)",
+                       SCHEDULE_MAX);
     return cron_parse(schedule, &cron, err) < 0 ? err_wrap(err, "invalid backup schedule") : 0;
 }
 

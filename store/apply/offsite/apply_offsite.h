@@ -3,8 +3,9 @@
  * apply_offsite - helpers for applying changes to off-site backups and restores
  * (store/offsite/offsite.h), and the calls by which other changes update those rows.
  *
- * @apply is the change to the cluster's state that is being applied, and a @row is the stored record of one restore. A target is a repository that backups are sent to. The move of a volume to another node is stored
- * as a restore too. Volumes that move together form a group.
+ * @apply is the change to the cluster's state that is being applied, and a @row is the stored
+ * record of one restore. A target is a repository that backups are sent to. The move of a volume to
+ * another node is stored as a restore too. Volumes that move together form a group.
  */
 #ifndef WHERRY_STORE_APPLY_OFFSITE_APPLY_OFFSITE_H
 #define WHERRY_STORE_APPLY_OFFSITE_APPLY_OFFSITE_H
@@ -22,9 +23,9 @@ int offsite_schedule_check(const char *schedule, struct err *err);
 /* Fail if spec->backup is invalid. @object names the service in the message. */
 int backup_spec_validate(const struct spec *spec, const char *object, struct err *err);
 
-/* Empty each target's ledger (store/offsite/expected_snapshots.h), the record of the backups that it
- * should contain. Call this for a restored state, because the old cluster may have pruned backups
- * after it saved the state. */
+/* Empty each target's ledger (store/offsite/expected_snapshots.h), the record of the backups that
+ * it should contain. Call this for a restored state, because the old cluster may have pruned
+ * backups after it saved the state. */
 void offsite_targets_clear_ledgers(struct apply *apply);
 
 /* True while a restore needs @target. */

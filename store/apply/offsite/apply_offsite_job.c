@@ -200,7 +200,8 @@ int apply_offsite_end(struct apply *apply, const struct change_offsite_end *chan
                       job.running.node_id == change->run.node_id;
     if (change->interim && !is_current)
         return err_set_reason(err, ERR_CONFLICT, REASON_BACKUP_INTERRUPTED, NULL,
-                              "this backup job was interrupted: the cluster no longer considers it running on this node, and went on without it");
+                              "this backup job was interrupted: the cluster no longer considers it "
+                              "running on this node, and went on without it");
     if (change->interim) {
         offsite_ledger_apply(&target.ledger, &change->ledger);
         apply_put(apply, TABLE_OFFSITE_TARGET, &target);

@@ -4,7 +4,8 @@
  *
  * quota_gate_open() measures a stack's demand before the handler of every change, and
  * quota_gate_close() checks the demand again afterwards, so no handler can forget the check, and
- * two changes cannot both take the last of a quota. The "demand" is how much of a quota the specs of the services claim (store/quota/quota_demand.h).
+ * two changes cannot both take the last of a quota. The "demand" is how much of a quota the specs
+ * of the services claim (store/quota/quota_demand.h).
  */
 #ifndef WHERRY_STORE_APPLY_QUOTA_APPLY_QUOTA_H
 #define WHERRY_STORE_APPLY_QUOTA_APPLY_QUOTA_H

@@ -6,7 +6,9 @@
  * Inside store/ only. This code runs while the old nodes and tasks are still in the state.
  *
  * To "refound" is to make the saved state of one cluster the first state of a new one. The
- * successor of an old node is the new node that takes its place. An item is one thing that was backed up, such as a volume. A held restore of an item waits until the nodes of the new cluster have joined.
+ * successor of an old node is the new node that takes its place. An item is one thing that was
+ * backed up, such as a volume. A held restore of an item waits until the nodes of the new cluster
+ * have joined.
  */
 #ifndef WHERRY_STORE_APPLY_REFOUND_REFOUND_OFFSITE_H
 #define WHERRY_STORE_APPLY_REFOUND_REFOUND_OFFSITE_H

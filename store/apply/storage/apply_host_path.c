@@ -6,9 +6,9 @@
 #include "base/reason.h"
 #include "store/apply/storage/held_data_marks.h"
 #include "store/level.h"
+#include "store/storage/held_data_record.h"
 #include "store/storage/path_writers.h"
 #include "store/storage/storage.h"
-#include "store/storage/held_data_record.h"
 
 /* The row of the clean @path; a new one has no id yet. */
 static struct host_path load(struct apply *apply, const char *path)
@@ -431,9 +431,11 @@ static int forget_file(struct apply *apply, const struct change_path_home *chang
         return err_set(err, ERR_NOTFOUND,
                        "no such project file: %.150s (see 'wherry volume path ls')", row.path);
     if (*str_or_empty(change->node))
-        return err_set(err, ERR_INVALID,
-                       "project file %.100s was changed by a container and cannot be moved to another node: copy it into the project with 'wherry container cp', and deploy again",
-                       row.path);
+        return err_set(
+            err, ERR_INVALID,
+            "project file %.100s was changed by a container and cannot be moved to another node: "
+            "copy it into the project with 'wherry container cp', and deploy again",
+            row.path);
     remove_homes(&row);
     save(apply, &row);
     apply_event(apply, "volume", row.path, "its home was forgotten");

@@ -5,7 +5,9 @@
  *
  * Inside store/ only.
  *
- * A home of a path is a node on which a service may have written to it. The service is then tied to that node. A project file is a file of a Compose project that a container has changed; it has homes too (store/storage/changed_project_file.h).
+ * A home of a path is a node on which a service may have written to it. The service is then tied to
+ * that node. A project file is a file of a Compose project that a container has changed; it has
+ * homes too (store/storage/changed_project_file.h).
  */
 #ifndef WHERRY_STORE_APPLY_STORAGE_APPLY_HOST_PATH_H
 #define WHERRY_STORE_APPLY_STORAGE_APPLY_HOST_PATH_H
@@ -17,8 +19,10 @@
 void host_paths_on_placed(struct apply *apply, const struct service *service,
                           const struct node *node);
 
-/* Confirm @node as the home of the paths, files and volumes of @task. This matters if their home was an earlier machine with the same name, as after a restore of the cluster. Call this when @task has started on @node, which has
- * then checked that the task's data is there or was given up. */
+/* Confirm @node as the home of the paths, files and volumes of @task. This matters if their home
+ * was an earlier machine with the same name, as after a restore of the cluster. Call this when
+ * @task has started on @node, which has then checked that the task's data is there or was given up.
+ */
 void homes_on_task_started(struct apply *apply, const struct task *task, const struct node *node);
 
 /* Delete the reports and the homes of @node, which is being removed. Homes that held data are kept,

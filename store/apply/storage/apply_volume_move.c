@@ -60,9 +60,11 @@ static int get_movable(struct apply *apply, const char *name, struct volume *ret
                        "not in the volume",
                        name);
     if (volume_is_replicated(ret))
-        return err_set(err, ERR_UNSUPPORTED,
-                       "volume %.100s has two copies, so it cannot move together with other volumes: first stop the services that mount both it and a volume with one copy",
-                       name);
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "volume %.100s has two copies, so it cannot move together with other volumes: first "
+            "stop the services that mount both it and a volume with one copy",
+            name);
     return check_no_container(apply, name, err);
 }
 

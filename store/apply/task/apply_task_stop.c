@@ -73,7 +73,10 @@ int apply_task_stop(struct apply *apply, const struct change_task_stop *change, 
         return err->code;
     cleanup_free char *title = task_title(&task);
     if (mode_is_job(service.spec.mode) || spec_is_standalone(&service.spec))
-        return err_set(err, ERR_INVALID, "cannot stop or start %s as a single task: it belongs to a job or is a standalone container", title);
+        return err_set(err, ERR_INVALID,
+                       "cannot stop or start %s as a single task: it belongs to a job or is a "
+                       "standalone container",
+                       title);
     if (change->grace_ms < -1 || change->grace_ms > GRACE_MAX_MS)
         return err_set(err, ERR_INVALID, "invalid grace period: the limit is 24 hours");
     if (task.desired == DESIRED_END || task_is_terminal(task.state))

@@ -9,10 +9,12 @@
  * - A revision is proven (service.proof) once one of its tasks has worked. A finished rollout is
  *   no proof, because the service may have had no tasks. A rollback skips unproven revisions.
  *
- * A revision is one version of a service's spec. A task "has worked" if it has completed, has passed its health check, or has no check and has run for the restart window. The functions are named evidence_*, because they collect the evidence for these two facts.
+ * A revision is one version of a service's spec. A task "has worked" if it has completed, has
+ * passed its health check, or has no check and has run for the restart window. The functions are
+ * named evidence_*, because they collect the evidence for these two facts.
  *
- * Both facts depend on time passing, not on a change to the state, so they are checked whenever a task
- * changes or may be replaced. Inside store/ only.
+ * Both facts depend on time passing, not on a change to the state, so they are checked whenever a
+ * task changes or may be replaced. Inside store/ only.
  */
 #ifndef WHERRY_STORE_APPLY_TASK_REVISION_PROOF_H
 #define WHERRY_STORE_APPLY_TASK_REVISION_PROOF_H
@@ -32,14 +34,18 @@ bool evidence_is_serving(struct apply *apply, const struct service *service,
 /* Mark the new revision of @service as not yet proven to work. */
 void evidence_await(struct apply *apply, struct service *service);
 
-/* Mark the revision of @service as proven if task_works() is true for one of its tasks. Call this when the service's
- * rollout has ended. */
+/* Mark the revision of @service as proven if task_works() is true for one of its tasks. Call this
+ * when the service's rollout has ended. */
 void evidence_on_rolled_out(struct apply *apply, struct service *service);
 
-/* Mark the revision of @service as proven if @task has worked or is serving, and as unproven if @task is a migration (run_once.h) that has failed. A service's first revision is also proven by a task that has no health check and has not failed yet. Call this just before the revision is replaced. */
+/* Mark the revision of @service as proven if @task has worked or is serving, and as unproven if
+ * @task is a migration (run_once.h) that has failed. A service's first revision is also proven by a
+ * task that has no health check and has not failed yet. Call this just before the revision is
+ * replaced. */
 void evidence_on_replaced(struct apply *apply, struct service *service, const struct task *task);
 
-/* Return true if the revision of @service is not proven, although a task of it was placed or the service is meant to run tasks. */
+/* Return true if the revision of @service is not proven, although a task of it was placed or the
+ * service is meant to run tasks. */
 bool evidence_is_against(const struct service *service);
 
 /* Update the row of the service of @task if, by @until_ms, the task has proven that the service is

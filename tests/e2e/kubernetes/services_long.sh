@@ -120,7 +120,7 @@ test_case "a limited token deploys the same file" warns "stays out of network" o
 test_case "its stack does not reach the others" says "No route" dial tenant.client "$(address web.wherry-cluster)" 8000
 test_case "nor know their names" says "bad address" dial tenant.client web.app.test 8000
 test_case "they do not know its names" says "bad address" dial app.client tenant.test 80
-test_case "it cannot enter a stack that had joined" says "token for all stacks" as_tenant exec blog.client true
+test_case "it cannot enter a stack that had joined" says "which reaches other stacks" as_tenant exec blog.client true
 test_case "an admin's next deploy takes that out" warns "stays out of network" other blog w 1
 test_case "then it can" soon as_tenant exec blog.client true
 test_case "all is well" soon w 1 status

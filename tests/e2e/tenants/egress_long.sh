@@ -214,7 +214,7 @@ test_case "a deployer cannot set one" says 'requires the admin role' ann egress 
 test_case "the role's rule names the stacks that it reaches" prints 'applies to: blog$' w 1 egress set --role deployer internet
 test_case "and holds for what runs already" soon blocked blog.web $lan 5432
 test_case "but not for an admin's stack" reaches free.web $lan 5432
-test_case "which the deployer cannot enter instead" says 'egress rule does not cover it' ann exec free.web true
+test_case "which the deployer cannot enter instead" says 'would bypass the deployer role' ann exec free.web true
 test_case "plan says that an entry goes beyond it" prints "'10.0.5.0/24' goes beyond" blog plan "$wide"
 test_case "and so does deploy" prints "role deployer limits connections to: internet" blog deploy "$wide"
 test_case "the entry opens nothing" blocked blog.web $lan 5432

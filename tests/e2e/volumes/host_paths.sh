@@ -101,7 +101,7 @@ test_case "one with only a path of its own stays on the called node" prints '^n2
 d 1 create --name db -v /data $image true >/dev/null
 test_case "a backup with --volumes-from lands on the called node" d 1 run --rm --volumes-from db -v "$srv:/backup" $image touch /backup/db.tar
 test_case "the backup is there" test -e "$LAB_DATA/disk1/db.tar"
-test_case "a bind mount is refused rather than taken to another node" says 'cannot share with db on node n1' d 2 run --rm --volumes-from db -v "$srv:/backup" $image true
+test_case "a bind mount is refused rather than taken to another node" says 'cannot run next to db on node n1' d 2 run --rm --volumes-from db -v "$srv:/backup" $image true
 
 # --- directories that driver_opts bind ---------------------------------------------------------------
 mkdir "$LAB_DATA"/disk{1,2}/{one,two} && echo 1 >"$LAB_DATA/disk1/one/f" && echo 2 >"$LAB_DATA/disk2/two/f"

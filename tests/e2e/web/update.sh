@@ -88,7 +88,7 @@ test_case "mounts, secrets and the built image are as they were" [ "$(rest)" = "
 revision=$(open_files shop | jq .revision)
 advice="run 'wherry deploy' in .*/shop"
 test_case "a new mount is refused" has "status [1-9].*mount of ./other is new or changed.*$advice" update '.text |= sub("./site:"; "./other:")'
-test_case "a changed build is refused" has "status [1-9].*worker here, and its build settings are new or changed.*$advice" update '.text |= sub("context: worker"; "context: .")'
+test_case "a changed build is refused" has "status [1-9].*build settings of worker are new or changed.*$advice" update '.text |= sub("context: worker"; "context: .")'
 test_case "a mounted file cannot be replaced" has 'status [1-9].*site/index.html would have no effect' with_file site/index.html new
 test_case "an unused variable is refused" has 'status [1-9].*variable COLUR would have no effect' update '.variables = "COLUR=x"'
 test_case "a mistake has its file and line" has 'status [1-9].* compose.yaml:7:' update '.text |= sub("image:"; "imge:")'

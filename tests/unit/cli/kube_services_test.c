@@ -123,7 +123,7 @@ static void ports_are_published(void **state)
         {APP("web"), NULL},
     };
     static const struct kube_case warns[] = {
-        {WEB("type: LoadBalancer, ports: [{port: 80}]"), "the ingress needs port 80"},
+        {WEB("type: LoadBalancer, ports: [{port: 80}]"), "HTTP ingress needs port 80"},
         {WEB("type: LoadBalancer, ports: [{port: 25}]") POD("b")
              SERVICE("b", "selector: {app: b}, type: LoadBalancer, ports: [{port: 25}]"),
          "already published for web"},

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * archive_transfer - streams archives in pieces between a client and an upload on any node, and
- * runs the jobs that create or read them. An "upload" is a temporary archive on a node, whether the client sent it or is going to download it.
+ * runs the jobs that create or read them. An "upload" is a temporary archive on a node, whether the
+ * client sent it or is going to download it.
  *
- * @q is the Docker API request (request.h), and @then is its next step. q->state must begin with a struct docker_transfer. On failure the client gets an error, and @then is not
- * called. Loop thread.
+ * @q is the Docker API request (request.h), and @then is its next step. q->state must begin with a
+ * struct docker_transfer. On failure the client gets an error, and @then is not called. Loop
+ * thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_ARCHIVE_TRANSFER_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_ARCHIVE_TRANSFER_H

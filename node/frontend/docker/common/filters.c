@@ -195,7 +195,9 @@ int docker_filter_until(const json_t *filters, int64_t now_ms, int64_t *ret_ms, 
     const char *text = json_string_value(json_array_get(json_object_get(filters, "until"), 0));
     double seconds = text ? parse_moment(text, (double)now_ms / 1000) : 0;
     if (!(seconds >= 0 && seconds < 1e12))
-        return err_set(err, ERR_INVALID, "invalid filter 'until': expected a duration such as 24h, or a date such as 2026-01-31");
+        return err_set(err, ERR_INVALID,
+                       "invalid filter 'until': expected a duration such as 24h, or a date such as "
+                       "2026-01-31");
     *ret_ms = text ? (int64_t)(seconds * 1000) : INT64_MAX;
     return 0;
 }

@@ -34,7 +34,7 @@ struct docker_container {
     struct container_details details; /* set only for `docker inspect` */
     bool measured;                    /* docker_list_measured() has set @size_bytes */
     int64_t size_bytes;               /* the size of its writable layer */
-    int64_t image_bytes; /* the size of its image, unpacked if that is known */
+    int64_t image_bytes;              /* the size of its image, unpacked if that is known */
 };
 
 /* Write to @out the Docker id of the object of @kind ("task", "service", "node", "network") whose

@@ -2,10 +2,10 @@
 /*
  * read_only_socket - the rules of the read-only Docker socket (store/spec/docker_access.h).
  *
- * The function names call a client of this socket a "viewer". Its requests have no token, so they call API methods as the node itself, but only the methods
- * that the read-only role "viewer" may call. Unlike a viewer token, they cannot see environment
- * variables or the content of configs, because the socket is mounted into proxies that face the
- * internet. Loop thread.
+ * The function names call a client of this socket a "viewer". Its requests have no token, so they
+ * call API methods as the node itself, but only the methods that the read-only role "viewer" may
+ * call. Unlike a viewer token, they cannot see environment variables or the content of configs,
+ * because the socket is mounted into proxies that face the internet. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_READ_ONLY_SOCKET_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_READ_ONLY_SOCKET_H

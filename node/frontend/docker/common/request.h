@@ -5,7 +5,9 @@
  *     handler ─► docker_call ─► callback ─► … ─┬─► docker_answer, docker_refuse, docker_fail
  *                                              └─► docker_watch ─► http_stream … ─► docker_end
  *
- * The Engine API is Docker's HTTP API. An "API method" or "verb" is a call of Wherry's own API, which a handler makes to do the work. Handlers do not block: they continue in callbacks ("steps").
+ * The Engine API is Docker's HTTP API. An "API method" or "verb" is a call of Wherry's own API,
+ * which a handler makes to do the work. Handlers do not block: they continue in callbacks
+ * ("steps").
  *
  * A request is over when it is answered or ended, when its client disconnects after docker_watch(),
  * or when the daemon stops. Then @release is called and the request is freed. The callbacks of its

@@ -4,7 +4,8 @@
  *
  * Readers work as Go's decoder does: keys match in any case, and null is the same as absent. A path
  * is keys joined by dots; "" is the value itself. A value of the wrong type reads as empty and sets
- * @err, unless @err has an error already. So a caller zeroes @err first, and checks it once at the end.
+ * @err, unless @err has an error already. So a caller zeroes @err first, and checks it once at the
+ * end.
  *
  * Despite the prefix swarm_, these functions are for any request of Docker's API.
  */

@@ -201,7 +201,9 @@ int docker_place_with(struct daemon *d, const struct docker_container *other, st
             return 0; /* and its paths may be the other container's by now */
     if (local && !str_equal(other->node, d->name))
         return err_set(err, ERR_INVALID,
-                       "cannot run next to %.30s on node %.20s: host path %.50s would be on that node, not on %.20s; connect to that node, or add --label " SOLO_NODE_LABEL "=%.20s",
+                       "cannot run next to %.30s on node %.20s: host path %.50s would be on that "
+                       "node, not on %.20s; connect to that node, or add --label " SOLO_NODE_LABEL
+                       "=%.20s",
                        other->name, other->node, local, d->name, other->node);
     LIST_ADD(spec->constraints) =
         (struct constraint){.key = str_copy("node.hostname"), .value = str_copy(other->node)};

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stream_relay - carries the input and output of a "session", which is an exec or an attach on any node (cluster/api/api_exec.h), to and from a client's raw connection.
+ * stream_relay - carries the input and output of a "session", which is an exec or an attach on any
+ * node (cluster/api/api_exec.h), to and from a client's raw connection.
  *
  *     client's request ◄──► fork, whose state begins with a struct docker_relay ◄──► session
  *
- * The "fork" is a request without a client, from docker_fork(). The session belongs to it, because a command may outlive its client. If one side reads
- * slowly, the relay stops reading from the other side. Loop thread.
+ * The "fork" is a request without a client, from docker_fork(). The session belongs to it, because
+ * a command may outlive its client. If one side reads slowly, the relay stops reading from the
+ * other side. Loop thread.
  *
  * Fill in the public fields of the fork's state, and call docker_relay_connect() if there
  * is a client. Call docker_relay_start() once the session exists.

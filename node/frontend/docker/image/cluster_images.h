@@ -2,7 +2,9 @@
 /*
  * cluster_images - presents the images of all nodes that are up as one image store.
  *
- * An image's id is the digest of its manifest. A request about images has a "catalog" (struct docker_catalog) as its state, which lists the nodes and the images that each of them has. If a step fails, the request is answered with the error. Loop thread.
+ * An image's id is the digest of its manifest. A request about images has a "catalog" (struct
+ * docker_catalog) as its state, which lists the nodes and the images that each of them has. If a
+ * step fails, the request is answered with the error. Loop thread.
  *
  * Call docker_catalog_new() first, then docker_catalog_list(), and then docker_catalog_describe()
  * if you need the details. The last two ask the nodes and then call @then. A "copy" is one name of

@@ -8,8 +8,8 @@
 #include "node/frontend/docker/image/cluster_images.h"
 
 /* Return the entries of GET /images/json that pass q->filters, newest first, as a new JSON array.
- * Call docker_catalog_describe() (cluster_images.h) on @q first. If a filter is invalid, answer @q with an
- * error and return NULL. */
+ * Call docker_catalog_describe() (cluster_images.h) on @q first. If a filter is invalid, answer @q
+ * with an error and return NULL. */
 json_t *docker_images_of(struct docker_request *q);
 
 /* Return the Config.Healthcheck of @image as a new JSON object, or NULL if the image has none. */

@@ -221,7 +221,9 @@ static void ask(struct docker_request *q, struct registry_login login, const cha
     *w = mem_copy(&question, sizeof(question));
     if (question.runtime && !q->daemon->stopping)
         return daemon_job(q->daemon, POOL_REGISTRIES, work, on_asked, *w);
-    err_set(&(*w)->err, ERR_UNAVAILABLE, "node %s cannot contact registries, because it is a witness or is shutting down: use another node",
+    err_set(&(*w)->err, ERR_UNAVAILABLE,
+            "node %s cannot contact registries, because it is a witness or is shutting down: use "
+            "another node",
             q->daemon->name);
     on_asked(*w);
 }

@@ -30,7 +30,9 @@ static void read_reserved(struct docker_request *q, json_t *range, json_t *notes
         const char *text = swarm_text(value, "", err);
         cleanup_free char *key = str_printf(RESERVED_ADDRESS_LABEL "%s", name);
         if (store_level(q->daemon->store) < RESERVED_ADDRESS_LEVEL)
-            swarm_refuse(err, "auxiliary addresses (--aux-address) require Wherry version 0.10 on all nodes");
+            swarm_refuse(
+                err,
+                "auxiliary addresses (--aux-address) require Wherry version 0.10 on all nodes");
         if (strchr(text, ':') || !is_in_subnet(text, swarm_text(range, "Subnet", err)))
             swarm_refuse(err, "auxiliary address '%.50s' is not an IPv4 address in its subnet",
                          text);

@@ -221,7 +221,8 @@ static void inspect(struct docker_request *q)
     if (!row.name && !swarm_get(q, TABLE_NETWORK, &row))
         return;
     if (str_equal(docker_query(q, "scope"), "local") && !docker_network_is_builtin(row.name)) {
-        docker_refuse(q, 404, "network %s not found in the scope 'local': its scope is 'swarm'", row.name);
+        docker_refuse(q, 404, "network %s not found in the scope 'local': its scope is 'swarm'",
+                      row.name);
         return;
     }
     json_t *json = docker_network_json(q->daemon, &row);

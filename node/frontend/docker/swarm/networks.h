@@ -3,7 +3,8 @@
  * networks - converts the cluster's networks, and the labels of networks and volumes, to and from
  * Docker's JSON. The caller owns all JSON that is returned. Loop thread.
  *
- * A "row" is the record of a network or volume in the cluster's state. A "note" is a hidden label of a row (NOTE_PREFIX).
+ * A "row" is the record of a network or volume in the cluster's state. A "note" is a hidden label
+ * of a row (NOTE_PREFIX).
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_SWARM_NETWORKS_H
 #define WHERRY_NODE_FRONTEND_DOCKER_SWARM_NETWORKS_H

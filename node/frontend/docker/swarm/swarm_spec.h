@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * swarm_spec - converts Wherry's description of a service (struct spec) to and from Docker's ServiceSpec.
+ * swarm_spec - converts Wherry's description of a service (struct spec) to and from Docker's
+ * ServiceSpec.
  *
  * Clients change a service by reading all of it and writing all of it back, and each side has
  * settings that the other lacks. So each setting ("part") is handled separately:

@@ -121,7 +121,9 @@ static void take_constraint(struct swarm_reading *r, const char *given)
     const char *key = trim(text), *value = trim(sign + 2);
     if (str_equal(key, "node.role")) {
         if (str_equal(value, "manager") == negated)
-            swarm_warn(r, "constraint %s is ignored: every node is a manager; use a node label instead", given);
+            swarm_warn(
+                r, "constraint %s is ignored: every node is a manager; use a node label instead",
+                given);
         return;
     }
     if (str_equal(key, "node.platform.arch"))

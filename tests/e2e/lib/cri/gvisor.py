@@ -49,7 +49,7 @@ def what_it_cannot_do_is_refused():
                          ("privileged", {"security": {"privileged": True}}), ("sysctls", {"linux": {"sysctls": {"kernel.shmmni": "9"}}})):
         fails("UNIMPLEMENTED", "gvisor does not support " + text, node.pod, "gvisor", **fields)
     for text, fields in (("devices", {"devices": [{"host_path": "/dev/zero"}]}),
-                         ("namespaces of the host", {"security": {"namespace_options": {"ipc": "NODE"}}}),
+                         ("namespace of the host", {"security": {"namespace_options": {"ipc": "NODE"}}}),
                          ("AppArmor", {"security": {"apparmor": {"profile_type": "RuntimeDefault"}}}),
                          ("seccomp", {"security": {"seccomp": {"profile_type": "Localhost", "localhost_ref": "/p.json"}}}),
                          ("mask the path /etc/group", {"security": {"masked_paths": ["/etc/group"]}}),
