@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "base/net/hostport.h"
 #include "base/time/clock.h"
-#include "node/cluster/join/daemon_parts.h"
+#include "node/cluster/join/daemon_state_for_join.h"
 #include "node/cluster/peers/book.h"
 #include "node/cluster/peers/peers.h"
 #include "node/common/controller.h"

@@ -14,11 +14,11 @@
 #include "runtime/container/lifecycle/state.h"
 #include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/container/oci/oci.h"
-#include "runtime/container/quota_group.h"
+#include "runtime/container/quota_cgroup.h"
 #include "runtime/image/image.h"
 #include "runtime/image/index/index.h"
 #include "runtime/volume/volume_snapshot.h"
-#include "runtime/volume/volumes_disk.h"
+#include "runtime/volume/check_volumes_disk_mounted.h"
 
 #include <errno.h>
 #include <sys/stat.h>

@@ -3,7 +3,7 @@
 #include "scheduler/placement/colocation.h"
 
 #include "base/base.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 #include "store/storage/storage.h"
 
 /* -1, 0 or 1. */

@@ -4,7 +4,7 @@
 #include "scheduler/placement/companion.h"
 
 #include "base/base.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 #include "store/task/run_once.h"
 
 #include <stdarg.h>

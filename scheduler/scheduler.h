@@ -185,7 +185,7 @@ struct plan {
     struct unplaced *unplaced;
     size_t unplaced_n;
     int64_t wake_ms;         /* ask again then even if nothing changes; 0: no need */
-    struct data_index *data; /* of its view, from which it borrows (store/storage/dataset.h) */
+    struct data_index *data; /* of its view, from which it borrows (store/storage/locate_task_data.h) */
 };
 
 /* Plan the next step for @view, whose now_ms is the only time there is.

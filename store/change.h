@@ -27,11 +27,11 @@
 #include "store/quota/stack_quota.h"
 #include "store/spec/docker_run.h"
 #include "store/storage/host_path.h"
-#include "store/storage/held_data_record.h"
+#include "store/storage/storage_had_data.h"
 
 #include "base/err.h"
 #include "store/storage/changed_project_file.h"
-#include "store/storage/slot_data.h"
+#include "store/storage/replica_volume_location.h"
 
 /* kind, number, body: CHANGE_NODE_ADD has the body struct change_node_add … */
 #define CHANGE_KINDS(X)                                                                            \

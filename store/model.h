@@ -492,7 +492,7 @@ struct volume {
     int64_t files_ms FIELD(.since = 9);
     int64_t created_index;
     int64_t modified_index;
-    char *checkout FIELD(.since = 10); /* that sent @files (runtime/volume/files_checkout.h) */
+    char *checkout FIELD(.since = 10); /* that sent @files (runtime/volume/project_files_to_keep.h) */
     char *source FIELD(.since = 10);   /* "HOST:PATH" of the directory that it was deployed from */
     int64_t copies FIELD(.since = 10); /* that it is to have; 0: one */
     bool copies_given FIELD(.since = 10); /* by its Compose file, not by the cluster's default */

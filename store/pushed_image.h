@@ -3,7 +3,7 @@
  * pushed_image - the manifests and tags in the cluster's built-in image registry.
  *
  * The cluster state has only their names. The content is in the nodes' image stores, and a row is
- * written after two nodes have the content (node/image/registry/commit_manifest.c).
+ * written after two nodes have the content (node/image/registry/store_pushed_manifest.c).
  */
 #ifndef WHERRY_STORE_PUSHED_IMAGE_H
 #define WHERRY_STORE_PUSHED_IMAGE_H

@@ -15,7 +15,7 @@ while IFS='|' read -r folder _ list; do
     may[$folder]=$list
     place[$folder]=${#may[@]}
 done <<'END'
-cli                        | the binary: runs a command, or the daemon                  | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/storage/dataset store/storage/slot_data store/storage/storage store/storage/host_path store/spec/options store/spec/pre_start store/spec/lifecycle store/task/run_once store/storage/per_replica store/replication/replication_text store/network/route store/network/service_names store/network/cluster_network store/spec/autoscale_check store/secret/secret_variable store/spec/docker_access store/network/encryption store/node/node_labels store/quota/stack_quota base
+cli                        | the binary: runs a command, or the daemon                  | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/storage/locate_task_data store/storage/replica_volume_location store/storage/storage store/storage/host_path store/spec/options store/spec/pre_start store/spec/lifecycle store/task/run_once store/storage/per_replica_volumes store/replication/replication_text store/network/route store/network/service_names store/network/cluster_network store/spec/autoscale_check store/secret/secret_variable store/spec/docker_access store/network/encryption store/node/node_labels store/quota/stack_quota base
 cli/os                     | builds and seeds the OS image; its slots on nodes          | cli store/level store/feature_level_of_state store/node/node_os_image
 cli/machine                | checks, installs, upgrades and wipes machines; bundles     | cli
 cli/template               | writes Compose projects from catalogs of templates         | cli store/spec/privilege store/offsite/database_backup_advice store/offsite/detect_database
@@ -74,12 +74,12 @@ node/cluster/call          | a call that is being answered, here or by another n
 node/cluster/peers         | the addresses of other nodes, and calls to them            | node/common
 node/security/auth         | who may do what                                            |
 node/common                | the daemon's shared state, worker threads and timers       |
-scheduler                  | what should run next, and where                            | store/model store/node/node_labels store/task/held_task store/spec/stops_before store/spec/lifecycle store/task/run_once store/task/task_serving store/task/task_outdated store/task/task_summary store/spec/pre_start store/replication/replication store/replication/replication_size store/storage/dataset store/storage/slot_data store/storage/storage store/storage/host_path store/quota/room_to_move_task store/storage/changed_project_file base
+scheduler                  | what should run next, and where                            | store/model store/node/node_labels store/task/task_kept_stopped store/spec/stops_before store/spec/lifecycle store/task/run_once store/task/task_serving store/task/task_outdated store/task/task_summary store/spec/pre_start store/replication/replication store/replication/replication_size store/storage/locate_task_data store/storage/replica_volume_location store/storage/storage store/storage/host_path store/quota/room_to_move_task store/storage/changed_project_file base
 cluster/api                | the API methods, with their requests and replies           | cluster
 cluster/raft               | consensus: the wrapper around libraft                      | cluster/log
 cluster/log                | raft's log on disk, and its messages                       |
-cluster/bus                | connections between nodes                                  | cluster/pki cluster/address cluster/listen_set cluster/source
-cluster/rpc                | calls from the command line to a node                      | cluster/pki cluster/acceptor cluster/address cluster/listen_set cluster/source
+cluster/bus                | connections between nodes                                  | cluster/pki cluster/address cluster/listening_sockets cluster/source
+cluster/rpc                | calls from the command line to a node                      | cluster/pki cluster/acceptor cluster/address cluster/listening_sockets cluster/source
 cluster/pki                | certificates, tokens and keys                              |
 cluster                    | backup files and node addresses                            | cluster store base
 runtime/cri                | the binary that runs the pods of a Kubernetes node         | runtime

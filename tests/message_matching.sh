@@ -38,8 +38,8 @@ store/db/sql.c                            | CREATE INDEX      | SQL
 cli/machine/cluster_file.c                | BEGIN CERTIFICATE | PEM
 cli/resource/registry.c                   | BEGIN CERTIFICATE | PEM
 node/network/acme/settings.c              | PRIVATE KEY       | PEM
-node/network/acme/site_cert_parse.c       | BEGIN CERTIFICATE | PEM
-node/monitor/notify/notification.c        | BEGIN CERTIFICATE | PEM
+node/network/acme/parse_x509_chain.c       | BEGIN CERTIFICATE | PEM
+node/monitor/notify/write_and_send_notification.c        | BEGIN CERTIFICATE | PEM
 node/frontend/oci_registry/oci.c          | POST PUT PATCH    | HTTP methods
 END
 }

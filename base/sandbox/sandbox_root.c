@@ -2,7 +2,7 @@
 /* The root directory of a sandbox: built from detached mounts, and then attached and entered. */
 #include "base/base.h"
 #include "base/fs/file.h"
-#include "base/net/proxy.h"
+#include "base/net/proxy_variables.h"
 #include "base/sandbox/sandbox_steps.h"
 
 #include <errno.h>

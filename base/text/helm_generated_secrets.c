@@ -2,7 +2,7 @@
 #include "base/text/helm_generated_secrets.h"
 
 #include "base/base.h"
-#include "base/text/random_word.h"
+#include "base/text/detect_random_words.h"
 #include "base/text/utf8.h"
 
 #include <ctype.h>

@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "base/time/clock.h"
 #include "cli/backup/restore_commands.h"
-#include "cli/common/backup_time.h"
+#include "cli/common/backup_at_option.h"
 #include "cli/common/restore_follow.h"
 #include "cli/container/container.h"
 #include "cli/text/part_file.h"

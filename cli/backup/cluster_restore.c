@@ -7,7 +7,7 @@
 #include "base/fs/file.h"
 #include "base/os/process.h"
 #include "base/time/clock.h"
-#include "cli/common/backup_time.h"
+#include "cli/common/backup_at_option.h"
 #include "cli/service/service_state.h"
 #include "cli/text/progress.h"
 #include "cli/text/table.h"

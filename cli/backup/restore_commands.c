@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "cli/common/backup_time.h"
+#include "cli/common/backup_at_option.h"
 #include "cli/common/restore_follow.h"
 #include "cli/container/container.h"
 #include "cli/resource/volume_across_nodes.h"

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "cli/text/table.h"
-#include "cluster/api/api_discover.h"
+#include "cluster/api/api_discover_machines.h"
 
 enum {
     DISCOVER_MS = 20000,

@@ -7,7 +7,7 @@
 #include "cli/common/current_project.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/mounts/local_mounts.h"
-#include "cli/service/compose_compat_check.h"
+#include "cli/service/compose_upgrade_check.h"
 #include "cli/service/project.h"
 #include "store/spec/pre_start.h"
 

@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "cli/common/cli.h"
 #include "cli/common/files_scan.h"
-#include "cli/git/preview.h"
+#include "cli/git/branch_preview.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -7,7 +7,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/import/external_commands.h"
-#include "cli/import/swarm_file.h"
+#include "cli/import/swarm_to_compose.h"
 #include "cli/service/project.h"
 #include "cli/text/confirm.h"
 #include "cli/text/table.h"

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "cli/compose/compose_files.h"
-#include "cli/compose/compose_inputs.h"
+#include "cli/compose/compose_recorded_inputs.h"
 #include "cli/compose/yaml/yaml_write.h"
-#include "cli/kube/kube_passes.h"
+#include "cli/kube/kube_first_and_last_passes.h"
 
 #include <sys/stat.h>
 

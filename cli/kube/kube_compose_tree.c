@@ -2,7 +2,7 @@
 /* Building the Compose document. */
 #include "base/base.h"
 #include "base/digest.h"
-#include "cli/kube/kube_passes.h"
+#include "cli/kube/kube_first_and_last_passes.h"
 
 #include <ctype.h>
 

@@ -4,7 +4,7 @@
 #include "base/text/base64.h"
 #include "base/text/helm_generated_secrets.h"
 #include "cli/compose/compose_files.h"
-#include "cli/kube/kube_passes.h"
+#include "cli/kube/kube_first_and_last_passes.h"
 #include "cli/text/utf8.h"
 
 #include <ctype.h>

@@ -5,7 +5,7 @@
 #include "base/time/clock.h"
 #include "cli/common/commands.h"
 #include "cli/common/swap_options.h"
-#include "cli/machine/add_restore.h"
+#include "cli/machine/add_from_backup.h"
 #include "cli/machine/cluster_file_apply.h"
 #include "cli/machine/node_flags.h"
 #include "cli/machine/offline_bundle.h"

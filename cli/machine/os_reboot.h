@@ -10,7 +10,7 @@
 #ifndef WHERRY_CLI_MACHINE_OS_REBOOT_H
 #define WHERRY_CLI_MACHINE_OS_REBOOT_H
 
-#include "cli/machine/os_slots.h"
+#include "cli/machine/os_ab_partitions.h"
 #include "cli/machine/upgrade_task_hold.h"
 
 /* The row for --trial-timeout in an option table. @type is the struct of the command's options, and

@@ -8,7 +8,7 @@
 #include "cli/machine/ssh.h"
 #include "cli/machine/upgrade_task_hold.h"
 #include "cli/resource/volume_replicated.h"
-#include "store/storage/slot_data.h"
+#include "store/storage/replica_volume_location.h"
 #include "store/storage/storage.h"
 
 #include <unistd.h>

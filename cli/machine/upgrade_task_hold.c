@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "cli/machine/replicated_volume_safety.h"
 #include "cli/machine/restart_safety.h"
-#include "store/storage/slot_data.h"
+#include "store/storage/replica_volume_location.h"
 
 #include <sys/param.h>
 

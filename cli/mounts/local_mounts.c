@@ -2,7 +2,7 @@
 #include "cli/mounts/local_mounts.h"
 
 #include "base/base.h"
-#include "base/fs/checkout_name.h"
+#include "base/fs/any_checkout_name.h"
 #include "base/fs/file.h"
 #include "cli/common/cli.h"
 #include "cli/common/files_send.h"

@@ -6,7 +6,7 @@
 #include "base/text/base64.h"
 #include "base/text/text_decode.h"
 #include "base/text/text_file.h"
-#include "cli/cluster/node_run_options.h"
+#include "cli/cluster/node_command.h"
 #include "cli/common/args.h"
 #include "store/model.h"
 

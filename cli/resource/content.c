@@ -7,7 +7,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/labels.h"
 #include "cli/compose/sops/sops.h"
-#include "cli/resource/secret_key.h"
+#include "cli/resource/secret_sops_key.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 

@@ -11,7 +11,7 @@
 #include "cli/resource/volume_anonymous.h"
 #include "cluster/api/api_offsite_restore.h"
 #include "store/replication/replication_text.h"
-#include "store/storage/slot_data.h"
+#include "store/storage/replica_volume_location.h"
 
 enum {
     INSPECT_MS = 120000,

@@ -4,10 +4,10 @@
 #include "base/base.h"
 #include "cli/common/cli.h"
 #include "cluster/api/api.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 #include "store/storage/host_path.h"
-#include "store/storage/per_replica.h"
-#include "store/storage/slot_data.h"
+#include "store/storage/per_replica_volumes.h"
+#include "store/storage/replica_volume_location.h"
 #include "store/storage/storage.h"
 
 static bool is_below(const char *path, const char *directory)

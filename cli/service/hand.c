@@ -8,7 +8,7 @@
 #include "cli/common/commands.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/service/stop_dependents_first.h"
-#include "cli/service/deploy_findings.h"
+#include "cli/service/confirm_dangerous_deploy.h"
 #include "cli/service/rollout.h"
 #include "cli/service/stack_rollback.h"
 #include "cli/service/stop_on_full_disk.h"

@@ -17,8 +17,8 @@
 #include "cluster/api/api_container.h"
 #include "cluster/api/api_content.h"
 #include "cluster/api/api_deploy.h"
-#include "cluster/api/api_discover.h"
-#include "cluster/api/api_docker.h"
+#include "cluster/api/api_discover_machines.h"
+#include "cluster/api/api_docker_access.h"
 #include "cluster/api/api_egress.h"
 #include "cluster/api/api_event.h"
 #include "cluster/api/api_exec.h"
@@ -396,7 +396,7 @@ struct deploy_request {
     size_t keep_n;
     char *commit; /* full hash of the git commit that is deployed, for events and history */
     /* Secrets among @contents, by base, whose stored value wins
-     * (node/security/trust/kept_secrets.h). */
+     * (node/security/trust/keep_stored_secret_values.h). */
     char **kept_secrets;
     size_t kept_secrets_n;
     /* A user has marked the kept secrets, so none of them may be a setting of a chart. It only

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/log/libraft_compat.h"
-#include "cluster/log/log_mirror.h"
+#include "cluster/log/log_terms_and_configs.h"
 #include "cluster/log/transport.h"
 
 #include <raft/uv.h>

@@ -26,7 +26,7 @@
 
 #include "cluster/log/acknowledged.h"
 #include "cluster/log/libraft_compat.h"
-#include "cluster/log/log_mirror.h"
+#include "cluster/log/log_terms_and_configs.h"
 #include "cluster/raft/consensus.h"
 #include "cluster/raft/slow_link_timeouts.h"
 

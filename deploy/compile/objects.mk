@@ -6,7 +6,7 @@
 # These have options or prerequisites of their own, or not every binary that links their neighbours wants them.
 SEPARATE = %/main.c cli/machine/embedded_scripts.c cli/os/embedded_build_files.c $(VM_SHARED)
 # These clash with their neighbours in ways that groups.awk cannot see, mostly through a system header.
-SEPARATE += cli/builds/project_build.c cli/container/run.c node/api/network/link_advice.c node/backup/offsite/restore_test.c store/spec/options.c \
+SEPARATE += cli/builds/project_build.c cli/container/run.c node/api/network/network_check_advice.c node/backup/offsite/restore_test.c store/spec/options.c \
   $(addprefix runtime/,cri/pod/sandbox_files.c cri/stream/shim_connection.c image_helper/unpack/entry.c net/firewall/iptables_legacy.c net/netdev.c \
     net/netprobe.c net/tcp_connections.c)
 include tests/replaced.mk

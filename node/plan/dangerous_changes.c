@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "node/plan/storage_plan.h"
+#include "node/plan/storage_changes.h"
 #include "store/network/route.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 #include "store/storage/storage.h"
 #include "store/store.h"
 

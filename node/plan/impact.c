@@ -12,7 +12,7 @@
 #include "store/network/ip_families.h"
 #include "store/replication/replication.h"
 #include "store/storage/changed_project_file.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 
 static const char *plural(size_t n)
 {

@@ -6,8 +6,8 @@
 #include "cluster/api/api.h"
 #include "store/level.h"
 #include "store/spec/lifecycle.h"
-#include "store/storage/dataset.h"
-#include "store/storage/per_replica.h"
+#include "store/storage/locate_task_data.h"
+#include "store/storage/per_replica_volumes.h"
 #include "store/store.h"
 
 static bool is_mounted(const struct spec *spec, const char *path)

@@ -10,7 +10,7 @@
 #include "scheduler/storage/copy_disk_space.h"
 #include "store/replication/replication_check.h"
 #include "store/replication/replication_text.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 #include "store/storage/storage.h"
 
 #define COPIES_LINE "'x-wherry: {copies: 2}'"

@@ -8,7 +8,7 @@
 #ifndef WHERRY_NODE_PLAN_NODE_LOSS_RISKS_H
 #define WHERRY_NODE_PLAN_NODE_LOSS_RISKS_H
 
-#include "node/plan/plan_facts.h"
+#include "node/plan/node_facts_for_plan.h"
 #include "node/plan/sentence_builder.h"
 #include "scheduler/lookup.h"
 #include "store/store.h"

@@ -13,8 +13,8 @@
 #ifndef WHERRY_NODE_PLAN_NODE_LOSS_SURVIVAL_H
 #define WHERRY_NODE_PLAN_NODE_LOSS_SURVIVAL_H
 
-#include "node/plan/plan_facts.h"
-#include "node/plan/storage_plan.h"
+#include "node/plan/node_facts_for_plan.h"
+#include "node/plan/storage_changes.h"
 
 /* Append to @reply the verdict about @stack (PLAN_SURVIVES, PLAN_AT_RISK or PLAN_UNCHECKED), and
  * any advice. @rests says whether scheduling has settled in states->after; if not, the verdict is

@@ -7,7 +7,7 @@
 #include "cluster/api/api.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/plan/architecture_cache.h"
+#include "node/plan/image_architecture_cache.h"
 #include "node/plan/pin_rules.h"
 #include "runtime/common/peers.h"
 #include "runtime/image/format/image_name.h"

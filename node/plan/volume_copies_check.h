@@ -14,7 +14,7 @@
 #define WHERRY_NODE_PLAN_VOLUME_COPIES_CHECK_H
 
 #include "cluster/api/api.h"
-#include "node/plan/plan_facts.h"
+#include "node/plan/node_facts_for_plan.h"
 #include "store/store.h"
 
 struct copies_outcome {

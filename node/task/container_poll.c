@@ -5,8 +5,8 @@
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/task/agent/agent.h"
-#include "node/task/daemon_parts.h"
-#include "node/task/health/listening.h"
+#include "node/task/daemon_state_for_tasks.h"
+#include "node/task/health/track_listening_ports.h"
 #include "node/task/health/port_check.h"
 
 struct look {

@@ -8,7 +8,7 @@
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/task/container_poll.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/device_watch.h"
 #include "node/task/gates/lease_gate.h"
 #include "node/task/gates/restore_gate.h"
@@ -19,10 +19,10 @@
 #include "node/task/standalone/standalone.h"
 #include "node/task/storage/slot_move.h"
 #include "node/task/storage/watch_project_files.h"
-#include "node/task/storage/watch_mounts.h"
+#include "node/task/storage/watch_replaced_mounts.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
-#include "runtime/volume/files_copy.h"
+#include "runtime/volume/project_files_copy.h"
 
 enum {
     ALONE_MS = 4000,       /* without a leader for so long after the start, act alone */

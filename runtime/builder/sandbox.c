@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
-#include "base/net/proxy.h"
+#include "base/net/proxy_variables.h"
 #include "base/os/user_namespace.h"
 #include "base/sandbox/sandbox.h"
 #include "runtime/builder/sandbox_net.h"

@@ -6,7 +6,7 @@
 #include "base/container/signals.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/bundle/container_spec.h"
-#include "runtime/bundle/pod_check.h"
+#include "runtime/bundle/pod_options_check.h"
 
 #include <limits.h>
 

@@ -32,7 +32,7 @@ struct pod_options {
     char *ipc_namespace;
     char *uts_namespace;
     char *shm_dir;
-    /* The file that identifies process 1 of the pod (runtime/container/pid_holder.h). */
+    /* The file that identifies process 1 of the pod (runtime/container/pid_namespace_holder.h). */
     char *pid_holder;
     /* The container's log file, which Wherry does not rotate (runtime/container/inspect/pod_log.h).
      */

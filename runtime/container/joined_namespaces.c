@@ -8,7 +8,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/container/lifecycle/state.h"
 #include "runtime/container/mounts/container_root.h"
-#include "runtime/container/pid_holder.h"
+#include "runtime/container/pid_namespace_holder.h"
 #include "runtime/shim/protocol.h"
 
 #include <errno.h>

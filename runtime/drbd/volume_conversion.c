@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "base/tree/copy_catch_up.h"
+#include "base/tree/live_copy_caught_up.h"
 #include "runtime/common/tree_copy.h"
 #include "runtime/container/container.h"
 #include "runtime/drbd/drbd_copy_fs.h"

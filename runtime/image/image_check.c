@@ -16,7 +16,7 @@
 #include "base/fs/file.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/format/image_json.h"
-#include "runtime/image/image_adopt_pushed.h"
+#include "runtime/image/store_pushed_image.h"
 #include "runtime/image/image_pushed_catalog.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/image_tree.h"

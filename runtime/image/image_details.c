@@ -7,7 +7,7 @@
 #include "base/base.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/format/image_json.h"
-#include "runtime/image/image_fileset.h"
+#include "runtime/image/store_project_files.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/index/index.h"
 

@@ -6,7 +6,7 @@
 #include "base/fs/fileset.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/format/manifest_summary.h"
-#include "runtime/image/image_adopt_pushed.h"
+#include "runtime/image/store_pushed_image.h"
 #include "runtime/image/image_upload.h"
 
 #include <dirent.h>

@@ -5,7 +5,7 @@
 #include "base/delta/chunk_matching.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/peers.h"
-#include "runtime/image/image_fileset.h"
+#include "runtime/image/store_project_files.h"
 #include "runtime/image/index/index.h"
 
 #include <fcntl.h>

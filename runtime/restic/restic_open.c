@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "runtime/restic/restic_key_file.h"
+#include "runtime/restic/restic_key_scrypt_cost.h"
 
 #include <jansson.h>
 

@@ -6,7 +6,7 @@
 #include "base/fs/file.h"
 #include "runtime/restic/restic_cache.h"
 #include "runtime/restic/restic_run.h"
-#include "runtime/restic/restic_target.h"
+#include "runtime/restic/restic_repository_access.h"
 
 #include <errno.h>
 #include <unistd.h>

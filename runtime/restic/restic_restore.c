@@ -6,7 +6,7 @@
 #include "base/fs/file.h"
 #include "base/fs/open_inside.h"
 #include "base/reason.h"
-#include "runtime/restic/restic_layout.h"
+#include "runtime/restic/restic_snapshot_paths.h"
 #include "runtime/restic/restic_program.h"
 
 #include <errno.h>

@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "runtime/restic/restic_cache.h"
 #include "runtime/restic/restic_program.h"
-#include "runtime/restic/restic_target.h"
+#include "runtime/restic/restic_repository_access.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -15,7 +15,7 @@
  * exits with its exit code. When the monitor exits, the kernel kills everything in the jail. The
  * "mux" (mux.h) carries all streams over one serial line. Only virtiofsd keeps capabilities, and
  * only those for file access. The "agent" is wherry-vm in the guest. Host and guest exchange
- * messages called "frames", such as VM_RUN and VM_EXEC (runtime/common/vm_frame.h). Every process
+ * messages called "frames", such as VM_RUN and VM_EXEC (runtime/common/vm_agent_protocol.h). Every process
  * has one thread.
  */
 #ifndef WHERRY_RUNTIME_VM_VM_H
@@ -23,7 +23,7 @@
 
 #include "base/base.h"
 #include "runtime/common/oci_json.h"
-#include "runtime/common/vm_frame.h"
+#include "runtime/common/vm_agent_protocol.h"
 
 #include <sys/types.h>
 

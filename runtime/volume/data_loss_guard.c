@@ -9,7 +9,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/volume/volume.h"
-#include "runtime/volume/volumes_disk.h"
+#include "runtime/volume/check_volumes_disk_mounted.h"
 
 #include <pthread.h>
 

@@ -5,7 +5,7 @@
 #include "scheduler/storage/slot_volume_node.h"
 
 #include "base/base.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 #include "store/task/run_once.h"
 
 #include <sys/param.h>

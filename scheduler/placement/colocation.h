@@ -12,7 +12,7 @@
 #define WHERRY_SCHEDULER_PLACEMENT_COLOCATION_H
 
 #include "scheduler/lookup.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 
 enum tie_kind {
     TIE_NONE,

@@ -5,7 +5,7 @@
 
 #include "base/container/vm_options.h"
 #include "base/mem.h"
-#include "store/task/held_task.h"
+#include "store/task/task_kept_stopped.h"
 
 #include <stdlib.h>
 

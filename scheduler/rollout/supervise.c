@@ -5,7 +5,7 @@
 
 #include "base/base.h"
 #include "base/text/shorten_message.h"
-#include "store/task/held_task.h"
+#include "store/task/task_kept_stopped.h"
 #include "store/task/run_once.h"
 #include "store/task/task_outdated.h"
 #include "store/task/task_summary.h"

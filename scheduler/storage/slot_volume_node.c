@@ -2,7 +2,7 @@
 #include "scheduler/storage/slot_volume_node.h"
 
 #include "base/base.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 
 static int compare_rows(const void *a, const void *b)
 {

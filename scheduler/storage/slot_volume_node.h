@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * slot_volume_node - find the node that holds a slot's anonymous and per-replica volumes
- * (store/storage/dataset.h).
+ * (store/storage/locate_task_data.h).
  *
  * A slot is one replica's position in a service; it stays when its task is replaced. The node with
  * its volumes, its home, is preferred, not required: a task that is placed elsewhere copies the

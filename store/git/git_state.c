@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/db/internal.h"
-#include "store/quota/preview_yield.h"
+#include "store/quota/stop_previews_for_quota.h"
 
 void git_stacks_of(struct store *store, const char *name, struct git_stack **ret, size_t *ret_n)
 {

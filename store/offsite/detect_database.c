@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/fileset.h"
 #include "store/storage/host_path.h"
-#include "store/storage/slot_data.h"
+#include "store/storage/replica_volume_location.h"
 #include "store/storage/storage.h"
 
 enum {

@@ -6,11 +6,11 @@
 #include "store/offsite/detect_database.h"
 #include "store/offsite/offsite_images.h"
 #include "store/offsite/offsite_host_paths.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 #include "store/storage/file_volume.h"
-#include "store/storage/per_replica.h"
+#include "store/storage/per_replica_volumes.h"
 #include "store/storage/storage.h"
-#include "store/storage/held_data_record.h"
+#include "store/storage/storage_had_data.h"
 #include "store/store.h"
 
 struct listing {

@@ -7,7 +7,7 @@
  *
  * An item is one thing that is backed up, and a target is a repository that it is backed up to
  * (offsite.h). A slot volume is a volume of a single replica. Its name ends in a generation number,
- * which changes when the volume moves or is replaced by an empty one (store/storage/slot_data.h).
+ * which changes when the volume moves or is replaced by an empty one (store/storage/replica_volume_location.h).
  */
 #ifndef WHERRY_STORE_OFFSITE_OFFSITE_ITEMS_H
 #define WHERRY_STORE_OFFSITE_OFFSITE_ITEMS_H

@@ -7,14 +7,14 @@
  *
  * The destination of a restore is the item that it fills (offsite_items.h). A slot is the position
  * of one replica in its service, and a slot volume is a volume of that one replica
- * (store/storage/slot_data.h).
+ * (store/storage/replica_volume_location.h).
  */
 #ifndef WHERRY_STORE_OFFSITE_OFFSITE_RESTORES_H
 #define WHERRY_STORE_OFFSITE_OFFSITE_RESTORES_H
 
 #include "base/reason.h"
 #include "store/offsite/offsite.h"
-#include "store/storage/slot_data.h"
+#include "store/storage/replica_volume_location.h"
 
 struct data_index;
 

@@ -12,7 +12,7 @@
 #define WHERRY_STORE_STORAGE_SURVIVING_DATA_REPORT_H
 
 #include "store/model.h"
-#include "store/storage/slot_data.h"
+#include "store/storage/replica_volume_location.h"
 
 enum {
     DISK_SURVEY_LEVEL = 11, /* the cluster feature level that the survey requires */

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 
-#include "store/task/held_task.h"
+#include "store/task/task_kept_stopped.h"
 
 int64_t task_steady_ms(const struct task *task)
 {

@@ -16,7 +16,7 @@
 #define dns_forwards_free fuzz_forwards_free
 #include "node/network/dns/dns_forward.c"
 
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 
 #include <stdint.h>
 

@@ -22,7 +22,7 @@
 #include "cluster/sim.h"
 #include "cluster/weak.h"
 
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 
 #include <signal.h>

@@ -8,7 +8,7 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
-#include "cli/compose/compose_inputs.h"
+#include "cli/compose/compose_recorded_inputs.h"
 #include "store/network/route.h"
 #include "store/secret/secret_variable.h"
 

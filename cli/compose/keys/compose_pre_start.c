@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pre_start: each step is read as a small service, whose values then move into the real one. */
-#include "cli/compose/keys/compose_init_and_scratch.h"
+#include "cli/compose/keys/compose_scratch_and_owner.h"
 
 #include "base/base.h"
 #include "cli/compose/keys/compose_container.h"

@@ -5,7 +5,7 @@
 #include "base/container/signals.h"
 #include "base/container/vm_options.h"
 #include "base/fs/path_normalize.h"
-#include "cli/compose/keys/compose_init_and_scratch.h"
+#include "cli/compose/keys/compose_scratch_and_owner.h"
 #include "cli/compose/keys/compose_service_names.h"
 #include "store/spec/options.h"
 

@@ -5,7 +5,7 @@
 #include "base/fs/path_normalize.h"
 #include "cli/compose/compose_mount_paths.h"
 #include "cli/compose/keys/compose_backup.h"
-#include "cli/compose/keys/compose_init_and_scratch.h"
+#include "cli/compose/keys/compose_scratch_and_owner.h"
 #include "store/spec/options.h"
 
 #include <strings.h>

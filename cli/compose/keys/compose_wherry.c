@@ -6,7 +6,7 @@
 #include "cli/compose/keys/compose_autoscale.h"
 #include "cli/compose/keys/compose_backup.h"
 #include "cli/compose/keys/compose_egress.h"
-#include "cli/compose/keys/compose_init_and_scratch.h"
+#include "cli/compose/keys/compose_scratch_and_owner.h"
 #include "cli/compose/keys/compose_lifecycle.h"
 #include "cli/compose/keys/compose_probes.h"
 #include "cli/compose/keys/compose_service_names.h"

@@ -4,19 +4,19 @@
 #include "base/list.h"
 #include "base/reason.h"
 #include "node/api/api.h"
-#include "node/api/daemon_parts.h"
+#include "node/api/daemon_state_for_api.h"
 #include "node/backup/offsite/offsite.h"
 #include "node/backup/offsite/offsite_repository.h"
 #include "node/backup/restore/backup_search.h"
 #include "node/cluster/call/elsewhere.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/monitor/status/offsite_report.h"
 #include "store/offsite/offsite_items.h"
 #include "store/offsite/offsite_host_paths.h"
 #include "store/offsite/offsite_restore_tests.h"
-#include "store/offsite/offsite_uncovered.h"
+#include "store/offsite/storage_not_backed_up.h"
 
 enum {
     READERS_MAX = 4, /* each is a restic process */

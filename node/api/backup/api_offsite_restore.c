@@ -6,7 +6,7 @@
 #include "node/api/api.h"
 #include "node/api/backup/restore_api_helpers.h"
 #include "node/cluster/call/elsewhere.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/plan/foresee.h"

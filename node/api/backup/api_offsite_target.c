@@ -13,16 +13,16 @@
 #include "base/time/cron.h"
 #include "node/api/api.h"
 #include "node/api/backup/offsite_target_probe.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
-#include "node/security/trust/daemon_parts.h"
+#include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 #include "node/security/trust/offsite_keys.h"
 #include "node/security/trust/offsite_target_encryption.h"
 #include "store/level.h"
 #include "store/offsite/offsite_items.h"
-#include "store/offsite/offsite_uncovered.h"
+#include "store/offsite/storage_not_backed_up.h"
 
 struct setting {
     struct api_call *call;

@@ -8,7 +8,7 @@
 #include "cluster/pki/seal.h"
 #include "node/api/api.h"
 #include "node/backup/offsite/offsite_repository.h"
-#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
 #include "node/common/daemon.h"
 #include "runtime/restic/restic_repository_files.h"

@@ -6,7 +6,7 @@
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/security/trust/certs.h"
-#include "node/security/trust/daemon_parts.h"
+#include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keychange.h"
 #include "node/security/trust/keys.h"
 

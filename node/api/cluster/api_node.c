@@ -5,7 +5,7 @@
 #include "cluster/raft/consensus.h"
 #include "node/api/api.h"
 #include "node/cluster/member/clocks.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/heartbeat.h"
 #include "node/cluster/member/propose.h"
 #include "node/cluster/member/space.h"

@@ -2,7 +2,7 @@
 /* The API method node.label. */
 #include "base/base.h"
 #include "node/api/api.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "scheduler/placement/filter.h"

@@ -5,10 +5,10 @@
 #include "base/time/zone.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
-#include "node/monitor/notify/delivery.h"
-#include "node/monitor/notify/notification.h"
+#include "node/monitor/notify/send_at_most_once.h"
+#include "node/monitor/notify/write_and_send_notification.h"
 #include "node/monitor/notify/notify.h"
-#include "node/security/trust/daemon_parts.h"
+#include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 #include "node/security/trust/notifier_encryption.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The API method that repairs this node's Raft log. */
 #include "node/api/api.h"
-#include "node/cluster/join/daemon_parts.h"
+#include "node/cluster/join/daemon_state_for_join.h"
 #include "node/cluster/join/repair.h"
 #include "node/common/daemon.h"
 

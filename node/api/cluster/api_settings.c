@@ -2,7 +2,7 @@
 /* Verbs about what holds for the cluster as a whole, and that this machine leaves it. */
 #include "base/buf.h"
 #include "node/api/api.h"
-#include "node/api/cluster/encryption_check.h"
+#include "node/api/cluster/network_encryption_check.h"
 #include "node/backup/state/backup_schedule.h"
 #include "node/cluster/join/leave.h"
 #include "node/common/daemon.h"

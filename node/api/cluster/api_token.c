@@ -4,7 +4,7 @@
 #include "base/reason.h"
 #include "cluster/pki/identity.h"
 #include "node/api/api.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/network/mesh/nat_traversal.h"

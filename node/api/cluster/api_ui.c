@@ -7,11 +7,11 @@
 #include "node/api/deploy/stored_project_access.h"
 #include "node/cluster/call/elsewhere.h"
 #include "node/common/daemon.h"
-#include "node/frontend/session/daemon_parts.h"
+#include "node/frontend/session/daemon_state_for_sessions.h"
 #include "node/frontend/session/tunnel.h"
 #include "node/frontend/ui/assets.h"
 #include "node/frontend/ui/compose_upload.h"
-#include "node/frontend/ui/daemon_parts.h"
+#include "node/frontend/ui/daemon_state_for_ui.h"
 #include "node/frontend/ui/login_links.h"
 #include "node/frontend/ui/usage_sampler.h"
 

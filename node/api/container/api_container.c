@@ -8,7 +8,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/frontend/session/container_work.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/health/health_log.h"
 #include "node/task/reconcile.h"
 #include "node/task/secret_mask.h"

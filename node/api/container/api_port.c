@@ -5,7 +5,7 @@
 #include "node/cluster/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/common/waiters.h"
-#include "node/frontend/session/daemon_parts.h"
+#include "node/frontend/session/daemon_state_for_sessions.h"
 #include "node/frontend/session/enter.h"
 #include "node/frontend/session/tunnel.h"
 

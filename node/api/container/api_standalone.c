@@ -6,7 +6,7 @@
 #include "node/common/daemon.h"
 #include "node/frontend/session/container_target.h"
 #include "node/security/auth/vm_isolation_rules.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/docker_socket.h"
 #include "node/task/reconcile.h"
 #include "node/task/standalone/standalone.h"

@@ -4,10 +4,10 @@
 #include "node/api/deploy/deploy_checks.h"
 #include "node/api/deploy/docker_socket_access.h"
 #include "node/api/deploy/stored_project_access.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
-#include "node/plan/sleep_plan.h"
+#include "node/plan/describe_idle_sleep.h"
 
 /* --- deploy ----------------------------------------------------------------------------------- */
 

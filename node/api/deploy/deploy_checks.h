@@ -11,7 +11,7 @@
 
 #include "node/api/api.h"
 #include "node/api/deploy/host_path_survey.h"
-#include "node/plan/plan_facts.h"
+#include "node/plan/node_facts_for_plan.h"
 #include "node/security/trust/contents.h"
 
 /* A deploy or a plan, from its request to its reply. */

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "node/api/deploy/bind_volume_placement.h"
-#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"

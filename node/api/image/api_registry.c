@@ -5,7 +5,7 @@
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/security/trust/daemon_parts.h"
+#include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 #include "node/security/trust/registries.h"
 #include "runtime/common/registry.h"

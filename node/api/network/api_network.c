@@ -8,7 +8,7 @@
 #include "node/cluster/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/network/dns/records.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netsync.h"
 
 #include <arpa/inet.h>

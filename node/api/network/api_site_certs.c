@@ -6,7 +6,7 @@
 #include "cluster/pki/identity.h"
 #include "node/api/api.h"
 #include "node/cluster/member/clocks.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/network/acme/acme.h"

@@ -8,7 +8,7 @@
 #include "node/common/job_pools.h"
 #include "node/plan/dangerous_changes.h"
 #include "node/plan/foresee.h"
-#include "node/plan/storage_plan.h"
+#include "node/plan/storage_changes.h"
 
 struct foreseeing {
     struct api_call *call;

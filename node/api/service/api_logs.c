@@ -5,7 +5,7 @@
 #include "base/time/clock.h"
 #include "node/api/api.h"
 #include "node/cluster/call/elsewhere.h"
-#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"

@@ -13,7 +13,7 @@
 #include "node/cluster/call/elsewhere.h"
 #include "node/cluster/member/space.h"
 #include "node/common/daemon.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 
 static bool is_meant(const struct api_call *c, const struct halt_request *r, const struct task *t)

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* slot.list and slot.act: the slot volumes of services (store/storage/slot_data.h). */
+/* slot.list and slot.act: the slot volumes of services (store/storage/replica_volume_location.h). */
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/cluster/leader/leader.h"
-#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "runtime/volume/volume.h"
 #include "store/level.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 
 #include <unistd.h>
 

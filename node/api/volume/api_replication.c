@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "node/api/deploy/storage_survey.h"
 #include "node/cluster/call/elsewhere.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"

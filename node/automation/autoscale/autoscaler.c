@@ -7,7 +7,7 @@
 #include "cluster/raft/consensus.h"
 #include "node/automation/autoscale/load_meter.h"
 #include "node/cluster/member/controller_propose.h"
-#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"

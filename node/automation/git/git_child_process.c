@@ -6,7 +6,7 @@
 #include "base/os/process.h"
 #include "cluster/pki/seal.h"
 #include "node/automation/git/gitops.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/job_pools.h"
 

@@ -88,7 +88,7 @@ bool gitops_is_due(struct gitops *g, int64_t at_ms);
 void git_polls_step(struct gitops *g, const struct git_source *sources, size_t n);
 
 /* Stop one of the previews among @rows if the source's main stack needs the quota that it uses
- * (store/quota/preview_yield.h). */
+ * (store/quota/stop_previews_for_quota.h). */
 void git_previews_yield(struct gitops *g, const struct git_stack *rows, size_t n);
 
 /* Start, cancel or finish the work for @row. @source is the row's git source, or NULL if the source

@@ -5,12 +5,12 @@
 #include "base/net/hostport.h"
 #include "cluster/pki/identity.h"
 #include "node/automation/git/git_child_process.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/security/trust/git_credentials.h"
 #include "store/git/git_state.h"
 #include "store/level.h"
-#include "store/quota/preview_yield.h"
+#include "store/quota/stop_previews_for_quota.h"
 
 #include <sys/param.h>
 

@@ -9,7 +9,7 @@
 #include "node/cluster/member/controller_propose.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/plan/architecture_cache.h"
+#include "node/plan/image_architecture_cache.h"
 #include "node/plan/pin_rules.h"
 #include "runtime/image/image_newer.h"
 

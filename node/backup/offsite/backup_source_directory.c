@@ -11,7 +11,7 @@
 #include "runtime/volume/volume.h"
 #include "store/offsite/offsite_host_paths.h"
 #include "store/replication/replication.h"
-#include "store/storage/held_data_record.h"
+#include "store/storage/storage_had_data.h"
 #include "store/storage/storage.h"
 
 int item_source_read(struct daemon *d, const struct offsite_item *item,

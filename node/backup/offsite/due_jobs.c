@@ -9,7 +9,7 @@
 #include "store/offsite/offsite_restores.h"
 #include "store/replication/replication.h"
 #include "store/storage/storage.h"
-#include "store/storage/held_data_record.h"
+#include "store/storage/storage_had_data.h"
 #include "store/store.h"
 
 #include <sys/param.h>

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "cluster/pki/identity.h"
 #include "node/backup/offsite/restic_lock_holder.h"
-#include "node/backup/state/daemon_parts.h"
+#include "node/backup/state/daemon_state_for_backup.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/security/trust/offsite_target_encryption.h"

@@ -16,7 +16,7 @@
 #include "base/time/clock.h"
 #include "node/backup/offsite/prune_choice.h"
 #include "node/backup/offsite/repository_damage.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "runtime/restic/restic_retention.h"

@@ -19,7 +19,7 @@
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_REPOSITORY_DAMAGE_H
 #define WHERRY_NODE_BACKUP_OFFSITE_REPOSITORY_DAMAGE_H
 
-#include "node/backup/offsite/job_claim.h"
+#include "node/backup/offsite/run_claimed_jobs.h"
 
 enum {
     /* A weekly drill reads one of this many parts of the data, so all data is read every quarter of

@@ -9,7 +9,7 @@
 #include "base/fs/file.h"
 #include "base/reason.h"
 #include "node/backup/offsite/repository_damage.h"
-#include "node/backup/offsite/rescue_target.h"
+#include "node/backup/offsite/add_rescue_repository.h"
 #include "node/common/daemon.h"
 #include "runtime/volume/backup_staging.h"
 

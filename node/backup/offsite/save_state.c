@@ -7,7 +7,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/reason.h"
-#include "node/backup/offsite/job_claim.h"
+#include "node/backup/offsite/run_claimed_jobs.h"
 #include "node/backup/state/offsite_image.h"
 #include "node/backup/state/offsite_state.h"
 #include "node/common/daemon.h"

@@ -12,16 +12,16 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "node/backup/offsite/volume_capture_steps.h"
-#include "node/backup/offsite/dump_tasks.h"
+#include "node/backup/offsite/volume_backup_steps.h"
+#include "node/backup/offsite/find_task_for_dump.h"
 #include "node/common/daemon.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "node/task/secret_mask.h"
 #include "node/task/sleep/sleep.h"
-#include "node/task/storage/volume_hold.h"
+#include "node/task/storage/stop_tasks_using_volume.h"
 #include "store/quota/quota_scope.h"
-#include "store/storage/slot_data.h"
+#include "store/storage/replica_volume_location.h"
 
 enum {
     TASK_WAIT_MS = 2 * 60000, /* for a task that can run the dump */

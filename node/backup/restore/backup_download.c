@@ -6,7 +6,7 @@
 #include "node/cluster/call/call.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "node/common/daemon.h"
 #include "store/storage/changed_project_file.h"
-#include "store/storage/slot_data.h"
+#include "store/storage/replica_volume_location.h"
 
 enum {
     SAME_TIME_MS = 5 * 60000,

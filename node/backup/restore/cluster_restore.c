@@ -5,7 +5,7 @@
 #include "base/offsite/offsite_ssh.h"
 #include "base/reason.h"
 #include "node/backup/offsite/offsite_repository.h"
-#include "node/backup/restore/cluster_snapshots.h"
+#include "node/backup/restore/choose_cluster_snapshots.h"
 #include "node/backup/restore/find_surviving_data.h"
 #include "node/backup/state/offsite_state.h"
 #include "node/backup/state/restore.h"

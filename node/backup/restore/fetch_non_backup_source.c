@@ -6,7 +6,7 @@
 #include "node/task/agent/image_prefetch.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/tree_copy.h"
-#include "runtime/drbd/old_copy.h"
+#include "runtime/drbd/read_former_copy.h"
 #include "runtime/volume/volume_archive.h"
 #include "runtime/volume/volume_replace.h"
 #include "runtime/volume/volume_snapshot.h"

@@ -5,7 +5,7 @@
 #include "base/digest.h"
 #include "base/time/clock.h"
 #include "cluster/raft/consensus.h"
-#include "node/backup/state/daemon_parts.h"
+#include "node/backup/state/daemon_state_for_backup.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/fs/fileset.h"
-#include "runtime/volume/files_copy.h"
+#include "runtime/volume/project_files_copy.h"
 #include "store/store.h"
 
 #include <dirent.h>

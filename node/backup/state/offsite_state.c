@@ -8,7 +8,7 @@
 #include "cluster/raft/consensus.h"
 #include "node/backup/state/backup.h"
 #include "node/common/daemon.h"
-#include "node/security/trust/daemon_parts.h"
+#include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 
 #include <errno.h>

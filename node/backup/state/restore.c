@@ -11,7 +11,7 @@
 #include "cluster/pki/keyring.h"
 #include "node/backup/state/lost_cluster_key.h"
 #include "node/backup/state/offsite_state.h"
-#include "node/cluster/join/daemon_parts.h"
+#include "node/cluster/join/daemon_state_for_join.h"
 #include "node/cluster/join/join.h"
 #include "node/cluster/member/clocks.h"
 #include "node/common/daemon.h"
@@ -19,7 +19,7 @@
 #include "node/security/trust/contents.h"
 #include "node/security/trust/keys.h"
 #include "node/security/trust/sealing.h"
-#include "node/security/trust/site_key.h"
+#include "node/security/trust/site_encryption_key.h"
 #include "store/level.h"
 
 #include <errno.h>

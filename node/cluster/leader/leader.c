@@ -8,7 +8,7 @@
 #include "node/cluster/leader/dues.h"
 #include "node/cluster/leader/outages.h"
 #include "node/cluster/leader/steps.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/heartbeat.h"
 #include "node/cluster/member/propose.h"
 #include "node/cluster/member/space.h"

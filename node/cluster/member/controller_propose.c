@@ -2,7 +2,7 @@
 #include "node/cluster/member/controller_propose.h"
 
 #include "base/base.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/common/daemon.h"
 
 struct held_proposal {

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/text/plural.h"
 #include "base/time/clock.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "cluster/raft/consensus.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "store/level.h"

@@ -6,7 +6,7 @@
 #include "cluster/raft/consensus.h"
 #include "cluster/raft/slow_link_timeouts.h"
 #include "node/cluster/member/clocks.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/heartbeat.h"
 #include "node/cluster/member/leader_latency.h"
 #include "node/cluster/member/space.h"

@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "base/time/clock.h"
 #include "cluster/raft/consensus.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/disk_reserve.h"
 #include "node/cluster/member/heartbeat.h"
 #include "node/cluster/member/members.h"

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "cluster/bus/bus.h"
 #include "cluster/bus/link_latency.h"
-#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
 #include "node/cluster/peers/node_display_name.h"
 #include "node/common/daemon.h"

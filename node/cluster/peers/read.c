@@ -18,7 +18,7 @@
 #include "cluster/bus/link_latency.h"
 #include "cluster/raft/consensus.h"
 #include "cluster/raft/slow_link_timeouts.h"
-#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"

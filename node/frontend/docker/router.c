@@ -9,7 +9,7 @@
 #include "node/frontend/docker/common/internal.h"
 #include "node/frontend/docker/common/read_only_socket.h"
 #include "node/frontend/docker/common/routes.h"
-#include "node/security/auth/unix_user.h"
+#include "node/security/auth/unix_socket_peer_user.h"
 
 #include <ctype.h>
 

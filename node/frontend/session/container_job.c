@@ -9,7 +9,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/common/waiters.h"
-#include "node/frontend/session/daemon_parts.h"
+#include "node/frontend/session/daemon_state_for_sessions.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

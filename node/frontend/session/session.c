@@ -7,7 +7,7 @@
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/common/waiters.h"
-#include "node/frontend/session/daemon_parts.h"
+#include "node/frontend/session/daemon_state_for_sessions.h"
 #include "node/frontend/session/session_internal.h"
 #include "runtime/container/exec/attach.h"
 

@@ -9,7 +9,7 @@
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/common/waiters.h"
-#include "node/frontend/ui/daemon_parts.h"
+#include "node/frontend/ui/daemon_state_for_ui.h"
 
 #include <errno.h>
 #include <signal.h>

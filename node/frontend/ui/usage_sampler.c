@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/frontend/ui/daemon_parts.h"
-#include "node/frontend/ui/usage_reading.h"
-#include "node/frontend/ui/usage_samples.h"
+#include "node/frontend/ui/daemon_state_for_ui.h"
+#include "node/frontend/ui/read_usage_counters.h"
+#include "node/frontend/ui/usage_history.h"
 #include "node/security/auth/rights.h"
 
 enum {

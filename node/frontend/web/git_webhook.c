@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "cluster/api/api_git.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/frontend/http/http.h"

@@ -10,7 +10,7 @@
 #include "cluster/pki/identity.h"
 #include "node/common/daemon.h"
 #include "node/frontend/http/http.h"
-#include "node/security/trust/daemon_parts.h"
+#include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 
 #include <openssl/err.h>

@@ -4,7 +4,7 @@
 #include "node/common/daemon.h"
 #include "node/frontend/http/http.h"
 #include "node/frontend/ui/assets.h"
-#include "node/frontend/ui/daemon_parts.h"
+#include "node/frontend/ui/daemon_state_for_ui.h"
 #include "node/frontend/ui/login_links.h"
 #include "node/frontend/web/web.h"
 

@@ -12,13 +12,13 @@
 #include "node/common/daemon.h"
 #include "node/frontend/http/http.h"
 #include "node/frontend/oci_registry/oci.h"
-#include "node/frontend/ui/daemon_parts.h"
+#include "node/frontend/ui/daemon_state_for_ui.h"
 #include "node/frontend/web/csrf.h"
 #include "node/frontend/web/git_webhook.h"
 #include "node/frontend/web/required_fields.h"
 #include "node/frontend/web/server_names_and_cert.h"
 #include "node/security/auth/rights.h"
-#include "node/security/auth/unix_user.h"
+#include "node/security/auth/unix_socket_peer_user.h"
 
 #include <uv.h>
 

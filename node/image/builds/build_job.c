@@ -10,7 +10,7 @@
 #include "node/common/job_pools.h"
 #include "node/image/builds/build_network.h"
 #include "node/image/local/blobs.h"
-#include "node/image/local/daemon_parts.h"
+#include "node/image/local/daemon_state_for_images.h"
 #include "node/security/auth/image_rights.h"
 #include "runtime/builder/builder.h"
 #include "store/network/egress.h"

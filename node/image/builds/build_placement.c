@@ -10,7 +10,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/image/local/blobs.h"
-#include "node/image/local/daemon_parts.h"
+#include "node/image/local/daemon_state_for_images.h"
 #include "runtime/builder/builder.h"
 #include "runtime/common/peers.h"
 #include "runtime/common/tool_version.h"

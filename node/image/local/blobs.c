@@ -10,7 +10,7 @@
 #include "node/image/local/blob_plan.h"
 #include "node/image/local/blob_verbs.h"
 #include "node/image/local/blob_wants.h"
-#include "node/image/local/daemon_parts.h"
+#include "node/image/local/daemon_state_for_images.h"
 #include "runtime/common/peers.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image_gzip_tokens.h"

@@ -4,11 +4,11 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/monitor/status/diagnose.h"
-#include "node/monitor/status/git_describe.h"
+#include "node/monitor/status/describe_git_sources.h"
 #include "node/security/auth/rights.h"
 #include "store/git/git_state.h"
 #include "store/git/undone_release.h"
-#include "store/quota/preview_yield.h"
+#include "store/quota/stop_previews_for_quota.h"
 
 #define KIND "git"
 

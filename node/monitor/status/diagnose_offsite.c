@@ -10,7 +10,7 @@
 #include "node/security/auth/rights.h"
 #include "store/offsite/offsite_host_paths.h"
 #include "store/offsite/offsite_restore_tests.h"
-#include "store/offsite/offsite_uncovered.h"
+#include "store/offsite/storage_not_backed_up.h"
 
 enum {
     NAMES_MAX = 3,

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 #include "store/task/task_outdated.h"
 
 static bool has_copy_on(const struct dataset *file, const struct node *node)

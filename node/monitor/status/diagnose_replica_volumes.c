@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/text/plural.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 
 enum {
     NAMED_MAX = 3, /* volumes in one finding */

@@ -3,7 +3,7 @@
  * diagnose_replica_volumes - report services whose tasks started without their slot volumes. Pure.
  *
  * Slot volumes are the anonymous and per-replica volumes that a replica keeps from task to task
- * (store/storage/slot_data.h).
+ * (store/storage/replica_volume_location.h).
  */
 #ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_REPLICA_VOLUMES_H
 #define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_REPLICA_VOLUMES_H

@@ -7,7 +7,7 @@
 #include "store/offsite/offsite_items.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/replication/replication.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 #include "store/store.h"
 
 enum {

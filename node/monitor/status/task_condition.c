@@ -8,7 +8,7 @@
 #include "base/reason.h"
 #include "base/text/plural.h"
 #include "scheduler/placement/quota_cap.h"
-#include "store/task/held_task.h"
+#include "store/task/task_kept_stopped.h"
 #include "store/task/task_summary.h"
 
 static bool is_up(const struct view *view, int64_t node_id)

@@ -6,7 +6,7 @@
 #ifndef WHERRY_NODE_NETWORK_ACME_SETTINGS_H
 #define WHERRY_NODE_NETWORK_ACME_SETTINGS_H
 
-#include "node/security/trust/site_key.h"
+#include "node/security/trust/site_encryption_key.h"
 
 /* Check @value and store it in @keys as the setting @name, which is a command-line option without
  * its dashes, such as "dns-provider" (see struct issuer_request). Returns 0, or ERR_INVALID with a

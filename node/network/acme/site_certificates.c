@@ -4,13 +4,13 @@
 #include "base/base.h"
 #include "base/text/text_decode.h"
 #include "node/cluster/member/clocks.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/common/daemon.h"
 #include "node/network/acme/challenge_dns_server.h"
 #include "node/network/acme/renewal_loop.h"
 #include "node/network/acme/wanted_certs.h"
 #include "node/security/trust/contents.h"
-#include "node/security/trust/daemon_parts.h"
+#include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 
 static void on_clock_set(struct daemon *d)

@@ -13,8 +13,8 @@
 #ifndef WHERRY_NODE_NETWORK_ACME_SITE_CERTIFICATES_H
 #define WHERRY_NODE_NETWORK_ACME_SITE_CERTIFICATES_H
 
-#include "node/network/acme/site_cert.h"
-#include "node/security/trust/site_key.h"
+#include "node/network/acme/parse_and_issue_x509.h"
+#include "node/security/trust/site_encryption_key.h"
 
 struct caller;
 struct content_adds;

@@ -6,7 +6,7 @@
 #include "base/net/connection_limit.h"
 #include "node/network/dns/dns_egress.h"
 #include "node/network/dns/dns_internal.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netsync.h"
 #include "runtime/net/network.h"
 

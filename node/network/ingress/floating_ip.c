@@ -11,7 +11,7 @@
 #include "node/common/daemon.h"
 #include "node/monitor/status/diagnose.h"
 #include "node/network/ingress/ingress.h"
-#include "node/security/trust/daemon_parts.h"
+#include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 #include "runtime/net/floating_address.h"
 

@@ -10,7 +10,7 @@
 #include "node/network/acme/site_certificates.h"
 #include "node/network/ingress/haproxy_sync.h"
 #include "node/task/agent/task_drain.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netsync.h"
 #include "store/network/route.h"
 

@@ -9,7 +9,7 @@
 #include "node/network/mesh/mesh.h"
 #include "node/network/mesh/nat_traversal.h"
 #include "node/security/trust/contents.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/restore_gate.h"
 #include "node/task/network/netsync.h"
 #include "node/task/network/same_site_nodes.h"

@@ -17,7 +17,7 @@
 #include "node/cluster/peers/book.h"
 #include "node/common/controller.h"
 #include "node/network/mesh/mesh.h"
-#include "node/network/mesh/mesh_file.h"
+#include "node/network/mesh/mesh_state_file.h"
 #include "node/network/mesh/peer_encryption_state.h"
 #include "runtime/net/wireguard/wireguard.h"
 

@@ -6,7 +6,7 @@
 #include "base/list.h"
 #include "base/net/hostport.h"
 #include "node/cluster/peers/addresses.h"
-#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/common/daemon.h"
 
 struct mesh_peer *mesh_find(const struct mesh *m, int64_t id)

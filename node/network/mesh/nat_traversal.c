@@ -10,7 +10,7 @@
 #include "base/time/clock.h"
 #include "cluster/bus/bus.h"
 #include "node/cluster/peers/addresses.h"
-#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/portcheck.h"
 #include "node/common/daemon.h"
 #include "node/network/mesh/hole_punch.h"

@@ -9,15 +9,15 @@
 #include "cluster/pki/identity.h"
 #include "node/cluster/member/clock_judge.h"
 #include "node/cluster/member/clocks.h"
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/heartbeat.h"
 #include "node/cluster/member/members.h"
 #include "node/cluster/member/propose.h"
-#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/security/trust/daemon_parts.h"
+#include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 
 #include <openssl/crypto.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/security/trust/keychange.h"
-#include "node/cluster/member/daemon_parts.h"
-#include "node/cluster/peers/daemon_parts.h"
-#include "node/security/trust/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
+#include "node/security/trust/daemon_state_for_keys.h"
 
 #include "base/base.h"
 #include "cluster/pki/identity.h"

@@ -9,11 +9,11 @@
 #include "cluster/pki/keyring.h"
 #include "cluster/raft/consensus.h"
 #include "node/cluster/member/heartbeat.h"
-#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/security/trust/daemon_parts.h"
+#include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keychange.h"
 #include "node/security/trust/registries.h"
 

@@ -6,7 +6,7 @@
 #include "base/offsite/offsite_ssh.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
-#include "node/security/trust/daemon_parts.h"
+#include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 #include "node/security/trust/offsite_target_encryption.h"
 

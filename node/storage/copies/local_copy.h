@@ -15,7 +15,7 @@
 #ifndef WHERRY_NODE_STORAGE_COPIES_LOCAL_COPY_H
 #define WHERRY_NODE_STORAGE_COPIES_LOCAL_COPY_H
 
-#include "node/storage/copies/copy_work.h"
+#include "node/storage/copies/run_copy_step.h"
 
 struct daemon;
 

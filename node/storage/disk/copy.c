@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "base/log.h"
 #include "node/cluster/peers/addresses.h"
-#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/node_display_name.h"
 #include "node/common/daemon.h"
 

@@ -23,10 +23,10 @@
 #define WHERRY_NODE_TASK_AGENT_AGENT_H
 
 #include "base/err.h"
-#include "node/task/agent/agent_owner.h"
+#include "node/task/agent/agent_task_source.h"
 #include "node/task/agent/agent_problem.h"
 #include "node/task/gates/gate.h"
-#include "node/task/storage/slot_gate.h"
+#include "node/task/storage/slot_data_gate.h"
 #include "runtime/container/container.h"
 #include "store/model.h"
 

@@ -2,7 +2,7 @@
 #include "node/task/agent/image_prefetch.h"
 
 #include "base/base.h"
-#include "node/task/agent/task_container.h"
+#include "node/task/agent/task_to_container_spec.h"
 #include "store/spec/pre_start.h"
 
 void image_prefetch_list(const struct spec *spec, struct spec **list, size_t *n)

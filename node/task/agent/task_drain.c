@@ -9,7 +9,7 @@
 #include "cluster/bus/link_latency.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netsync.h"
 #include "node/task/network/open_requests.h"
 #include "node/task/reconcile.h"

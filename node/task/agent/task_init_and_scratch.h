@@ -12,7 +12,7 @@
 #ifndef WHERRY_NODE_TASK_AGENT_TASK_INIT_AND_SCRATCH_H
 #define WHERRY_NODE_TASK_AGENT_TASK_INIT_AND_SCRATCH_H
 
-#include "node/task/agent/task_container.h"
+#include "node/task/agent/task_to_container_spec.h"
 
 /* Find the step that container @id runs next, or 0 if it is the main container's turn. If
  * @skips_shared is set, steps that run only once for all replicas are skipped. */

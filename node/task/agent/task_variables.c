@@ -2,7 +2,7 @@
 #include "node/task/agent/task_variables.h"
 
 #include "base/base.h"
-#include "node/task/agent/task_container.h"
+#include "node/task/agent/task_to_container_spec.h"
 
 static void add(struct task_facts *facts, const char *name, char *owned)
 {

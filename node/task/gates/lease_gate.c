@@ -7,7 +7,7 @@
 #include "base/time/clock.h"
 #include "node/common/daemon.h"
 #include "node/task/agent/agent.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/lease.h"
 
 enum {

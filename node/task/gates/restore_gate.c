@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "store/offsite/offsite_restores.h"
 

@@ -8,7 +8,7 @@
 #include "node/task/agent/agent.h"
 #include "node/task/agent/agent_init_containers.h"
 #include "node/task/agent/task_init_and_scratch.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "store/spec/lifecycle.h"
 

@@ -6,7 +6,7 @@
  */
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/sidecar_gate.h"
 #include "node/task/reconcile.h"
 #include "store/spec/stops_before.h"

@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/task/agent/agent.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "store/replication/replication.h"
 

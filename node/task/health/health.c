@@ -15,7 +15,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/task/agent/agent.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/sidecar_gate.h"
 #include "node/task/health/check.h"
 #include "node/task/health/health_log.h"

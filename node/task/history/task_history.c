@@ -10,7 +10,7 @@
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/task/agent/agent.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/history/history_budget.h"
 #include "runtime/container/inspect/log.h"
 #include "store/spec/docker_run.h"

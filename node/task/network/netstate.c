@@ -7,7 +7,7 @@
 #include "node/common/daemon.h"
 #include "node/network/mesh/mesh.h"
 #include "node/network/mesh/nat_traversal.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/restore_gate.h"
 #include "node/task/network/netpath.h"
 #include "node/task/network/netpaths.h"

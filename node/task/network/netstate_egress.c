@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "node/common/daemon.h"
 #include "node/task/agent/agent.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netstate.h"
 #include "store/network/egress.h"
 

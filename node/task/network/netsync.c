@@ -7,7 +7,7 @@
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/network/mesh/mesh.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/fast_path_offload.h"
 #include "node/task/network/netpath.h"
 #include "node/task/network/netpaths.h"

@@ -21,7 +21,7 @@
 #define WHERRY_NODE_TASK_QUOTA_QUOTA_CGROUP_LIMITS_H
 
 #include "base/err.h"
-#include "runtime/container/quota_group.h"
+#include "runtime/container/quota_cgroup.h"
 #include "store/model.h"
 #include "store/quota/quota_division.h"
 #include "store/quota/quota_scope.h"

@@ -8,8 +8,8 @@
 #include "node/cluster/member/heartbeat.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/task/daemon_parts.h"
-#include "node/task/quota/quota_claim.h"
+#include "node/task/daemon_state_for_tasks.h"
+#include "node/task/quota/claim_node_share.h"
 #include "node/task/reconcile.h"
 #include "node/task/sleep/sleep.h"
 

@@ -5,7 +5,7 @@
 #include "cluster/bus/bus.h"
 #include "node/common/daemon.h"
 #include "node/task/agent/agent.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "node/task/sleep/sleep.h"
 

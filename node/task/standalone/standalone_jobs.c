@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/log.h"
-#include "node/task/agent/task_container.h"
+#include "node/task/agent/task_to_container_spec.h"
 #include "node/task/standalone/standalone.h"
 #include "node/task/storage/slot_mounts.h"
 #include "node/task/storage/task_data_loss_check.h"

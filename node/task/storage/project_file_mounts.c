@@ -5,9 +5,9 @@
 #include "base/fs/file.h"
 #include "base/fs/fileset.h"
 #include "base/reason.h"
-#include "node/common/volume_deployed_files.h"
+#include "node/common/copy_deploy_files_to_volume.h"
 #include "runtime/container/mounts/subpath.h"
-#include "runtime/volume/files_copy.h"
+#include "runtime/volume/project_files_copy.h"
 #include "runtime/volume/volume.h"
 #include "store/storage/changed_project_file.h"
 

@@ -8,8 +8,8 @@
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/image/local/blobs.h"
-#include "node/image/local/daemon_parts.h"
-#include "node/task/storage/slot_copy.h"
+#include "node/image/local/daemon_state_for_images.h"
+#include "node/task/storage/copy_slot_volumes.h"
 #include "runtime/volume/volume.h"
 #include "store/level.h"
 

@@ -4,7 +4,7 @@
  * state.
  *
  * A record (runtime/volume/data_loss_record.h) takes precedence over a mark
- * (store/storage/held_data_record.h). A mark without a record comes from an earlier machine of this
+ * (store/storage/storage_had_data.h). A mark without a record comes from an earlier machine of this
  * name, and becomes a record. Loop thread.
  *
  * Both say that a volume or host path has held data, so that no container starts on an empty one by
@@ -15,7 +15,7 @@
 #define WHERRY_NODE_TASK_STORAGE_STORAGE_RECORD_SYNC_H
 
 #include "runtime/volume/data_loss_record.h"
-#include "store/storage/held_data_record.h"
+#include "store/storage/storage_had_data.h"
 
 struct daemon;
 

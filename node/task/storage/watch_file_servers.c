@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "node/task/storage/data_watch.h"
+#include "node/task/storage/storage_watcher.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/container/container.h"
 #include "runtime/container/mounts/hung_mount_probe.h"

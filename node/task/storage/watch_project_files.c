@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "node/common/daemon.h"
 #include "node/task/agent/agent.h"
-#include "node/task/storage/data_watch.h"
-#include "runtime/volume/files_copy.h"
+#include "node/task/storage/storage_watcher.h"
+#include "runtime/volume/project_files_copy.h"
 #include "store/level.h"
 #include "store/storage/changed_project_file.h"
 

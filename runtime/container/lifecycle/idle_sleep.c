@@ -10,7 +10,7 @@
 #include "runtime/container/exec/exec.h"
 #include "runtime/container/lifecycle/freeze.h"
 #include "runtime/container/lifecycle/thaw_order.h"
-#include "runtime/net/packet_hold.h"
+#include "runtime/net/hold_packets_while_stopped.h"
 #include "runtime/shim/protocol.h"
 
 #include <errno.h>

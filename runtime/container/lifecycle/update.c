@@ -8,7 +8,7 @@
 #include "runtime/bundle/container_check.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/bundle/machine.h"
-#include "runtime/bundle/pod_check.h"
+#include "runtime/bundle/pod_options_check.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/inspect/stats.h"
 #include "runtime/container/oci/oci.h"

@@ -8,7 +8,7 @@
 #include "runtime/bundle/container_spec.h"
 #include "runtime/bundle/rootfs.h"
 #include "runtime/common/internal.h"
-#include "runtime/common/vm_frame.h"
+#include "runtime/common/vm_agent_protocol.h"
 #include "runtime/container/inspect/processes.h"
 
 #include <fcntl.h>

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/pid_holder.h"
+#include "runtime/container/pid_namespace_holder.h"
 #include "runtime/cri/pod/sandbox_config.h"
 #include "runtime/cri/pod/table.h"
 #include "runtime/net/netns.h"

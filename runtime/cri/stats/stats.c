@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/time/clock.h"
-#include "runtime/common/vm_frame.h"
+#include "runtime/common/vm_agent_protocol.h"
 #include "runtime/container/container.h"
 #include "runtime/container/inspect/stats.h"
 #include "runtime/cri/pod/pods.h"

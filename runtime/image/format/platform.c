@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/architecture.h"
-#include "runtime/image/format/compat32.h"
+#include "runtime/image/format/can_run_32_bit.h"
 
 #include <sys/utsname.h>
 

@@ -13,7 +13,7 @@
 #include "store/apply/cluster/saved_node_labels.h"
 #include "store/apply/offsite/apply_offsite.h"
 #include "store/apply/refound/surviving_data.h"
-#include "store/apply/storage/held_data_marks.h"
+#include "store/apply/storage/apply_storage_had_data.h"
 #include "store/node/node_labels.h"
 #include "store/replication/replication.h"
 

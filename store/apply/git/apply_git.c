@@ -7,7 +7,7 @@
 #include "store/git/git_state.h"
 #include "store/git/git_version.h"
 #include "store/level.h"
-#include "store/quota/preview_yield.h"
+#include "store/quota/stop_previews_for_quota.h"
 
 void git_set_text(char **field, const char *text)
 {

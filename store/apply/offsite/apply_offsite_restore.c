@@ -8,7 +8,7 @@
 #include "store/apply/refound/surviving_data.h"
 #include "store/apply/storage/apply_host_path.h"
 #include "store/apply/storage/apply_replication.h"
-#include "store/apply/storage/held_data_marks.h"
+#include "store/apply/storage/apply_storage_had_data.h"
 #include "store/level.h"
 #include "store/offsite/offsite_host_paths.h"
 #include "store/offsite/offsite_restores.h"
@@ -560,7 +560,7 @@ static bool waits_for_data(struct store *store, const struct slot_data *data)
 /*
  * Otherwise the task would copy the slot's former data over what is restored, or report it lost.
  * A replica that waits for its lost data claims the new volumes itself, once all of them are
- * restored (node/task/storage/slot_gate.c). Until then they are empty, and it must not start.
+ * restored (node/task/storage/slot_data_gate.c). Until then they are empty, and it must not start.
  */
 static void settle_slot(struct apply *apply, const struct offsite_restore *row,
                         const struct node *node, int64_t generation)

@@ -5,9 +5,9 @@
 #include "store/apply/cluster/saved_node_labels.h"
 #include "store/apply/network/address.h"
 #include "store/apply/offsite/apply_offsite.h"
-#include "store/apply/refound/refound_offsite.h"
+#include "store/apply/refound/new_cluster_from_offsite.h"
 #include "store/apply/storage/apply_host_path.h"
-#include "store/apply/storage/held_data_marks.h"
+#include "store/apply/storage/apply_storage_had_data.h"
 #include "store/level.h"
 #include "store/offsite/offsite_restores.h"
 

@@ -2,9 +2,9 @@
 #include "store/apply/refound/surviving_data.h"
 
 #include "base/base.h"
-#include "store/apply/refound/refound_offsite.h"
+#include "store/apply/refound/new_cluster_from_offsite.h"
 #include "store/apply/storage/apply_replication.h"
-#include "store/apply/storage/held_data_marks.h"
+#include "store/apply/storage/apply_storage_had_data.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/offsite/restored_cluster.h"
 #include "store/replication/replication.h"

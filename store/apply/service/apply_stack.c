@@ -17,7 +17,7 @@
 #include "store/apply/service/apply_sidecars.h"
 #include "store/apply/service/deploy_hooks.h"
 #include "store/apply/storage/apply_replication.h"
-#include "store/apply/storage/held_data_marks.h"
+#include "store/apply/storage/apply_storage_had_data.h"
 #include "store/apply/storage/volume_remounts.h"
 #include "store/apply/task/revision_proof.h"
 #include "store/level.h"

@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "base/fs/fileset.h"
 #include "base/reason.h"
-#include "store/apply/storage/held_data_marks.h"
+#include "store/apply/storage/apply_storage_had_data.h"
 #include "store/level.h"
-#include "store/storage/held_data_record.h"
+#include "store/storage/storage_had_data.h"
 #include "store/storage/path_writers.h"
 #include "store/storage/storage.h"
 

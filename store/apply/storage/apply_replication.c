@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/apply/storage/held_data_marks.h"
+#include "store/apply/storage/apply_storage_had_data.h"
 #include "store/level.h"
 #include "store/replication/replication_check.h"
 #include "store/storage/volume_operation.h"

@@ -7,7 +7,7 @@
 #include "base/reason.h"
 #include "store/apply/offsite/apply_offsite.h"
 #include "store/apply/storage/apply_replication.h"
-#include "store/apply/storage/held_data_marks.h"
+#include "store/apply/storage/apply_storage_had_data.h"
 #include "store/level.h"
 #include "store/replication/replication.h"
 #include "store/resource_owner.h"

@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/apply/storage/held_data_marks.h"
+#include "store/apply/storage/apply_storage_had_data.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/replication/replication.h"
 #include "store/storage/volume_move.h"

@@ -10,7 +10,7 @@
 
 #include "base/time/clock.h"
 #include "node/cluster/member/heartbeat.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "node/task/report.h"
 

@@ -17,7 +17,7 @@
 #include "runtime/container/lifecycle/update.h"
 #include "runtime/container/mounts/mount_replaced.h"
 #include "runtime/container/mounts/subpath.h"
-#include "runtime/container/quota_group.h"
+#include "runtime/container/quota_cgroup.h"
 #include "runtime/files/checkpoint.h"
 #include "runtime/image/image.h"
 #include "runtime/volume/volume.h"

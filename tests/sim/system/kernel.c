@@ -3,8 +3,8 @@
 #include "world.h"
 
 #include "base/fs/file.h"
-#include "node/cluster/member/daemon_parts.h"
-#include "node/cluster/member/unreachable.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
+#include "node/cluster/member/detect_container_net_cutoff.h"
 #include "node/cluster/peers/portcheck.h"
 #include "node/common/daemon.h"
 #include "node/network/dns/dns.h"

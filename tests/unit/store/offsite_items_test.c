@@ -6,7 +6,7 @@
 #include "store/offsite/offsite_items.h"
 #include "store/offsite/offsite_host_paths.h"
 #include "store/storage/changed_project_file.h"
-#include "store/storage/slot_data.h"
+#include "store/storage/replica_volume_location.h"
 
 #define DIGEST_A "sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 #define DIGEST_B "sha256:bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"

@@ -6,7 +6,7 @@
 #include "cluster/pki/identity.h"
 #include "node/frontend/docker/common/internal.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/task/agent/task_container.h"
+#include "node/task/agent/task_to_container_spec.h"
 #include "node/task/docker_socket.h"
 #include "node/task/standalone/standalone.h"
 #include "store/network/service_names.h"

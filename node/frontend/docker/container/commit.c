@@ -5,7 +5,7 @@
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/container/container.h"
 #include "node/frontend/docker/image/cluster_images.h"
-#include "node/frontend/docker/image/commit_changes.h"
+#include "node/frontend/docker/image/commit_change_option.h"
 #include "store/level.h"
 
 enum {

@@ -12,7 +12,7 @@
 #include "node/api/container/api_docker_run.h"
 #include "node/frontend/docker/container/container.h"
 #include "node/frontend/docker/container/container_devices.h"
-#include "node/frontend/docker/container/removed_networks.h"
+#include "node/frontend/docker/container/disconnect_removed_network.h"
 
 #include <ctype.h>
 #include <strings.h>

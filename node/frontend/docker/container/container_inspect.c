@@ -5,8 +5,8 @@
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/container/container.h"
 #include "node/frontend/docker/container/inspect_defaults.h"
-#include "node/frontend/docker/container/task_config.h"
-#include "node/task/agent/task_container.h"
+#include "node/frontend/docker/container/task_inspect_config.h"
+#include "node/task/agent/task_to_container_spec.h"
 
 static bool member_is_down(struct daemon *d, const struct docker_container *c)
 {

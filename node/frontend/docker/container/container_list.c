@@ -4,7 +4,7 @@
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/task_image_cache.h"
 #include "node/frontend/docker/container/container.h"
-#include "node/frontend/docker/container/task_config.h"
+#include "node/frontend/docker/container/task_inspect_config.h"
 
 static int64_t created_ms(const struct docker_container *c)
 {

@@ -7,7 +7,7 @@
 #include "node/common/daemon.h"
 #include "node/frontend/docker/container/container.h"
 #include "node/task/storage/slot_mounts.h"
-#include "store/storage/per_replica.h"
+#include "store/storage/per_replica_volumes.h"
 #include "store/storage/storage.h"
 
 enum {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The namespaces that a container shares with another one: --network, --pid and --ipc. */
 #include "node/frontend/docker/container/container.h"
-#include "node/task/agent/task_container.h"
+#include "node/task/agent/task_to_container_spec.h"
 
 #define PREFIX "container:"
 

@@ -5,7 +5,7 @@
 #include "node/frontend/docker/common/swarm_id.h"
 #include "node/frontend/docker/image/buildkit_refusal.h"
 #include "node/frontend/docker/image/cluster_images.h"
-#include "node/frontend/docker/image/registry_logins.h"
+#include "node/frontend/docker/image/pull_push_login.h"
 #include "node/frontend/docker/swarm/networks.h"
 #include "store/level.h"
 

@@ -3,7 +3,7 @@
 
 #include "node/frontend/docker/common/events.h"
 #include "node/frontend/docker/image/cluster_images.h"
-#include "node/frontend/docker/image/commit_changes.h"
+#include "node/frontend/docker/image/commit_change_option.h"
 
 static void answer(struct docker_request *q)
 {

@@ -5,7 +5,7 @@
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
 #include "node/frontend/docker/common/typed_json.h"
-#include "node/frontend/docker/container/removed_networks.h"
+#include "node/frontend/docker/container/disconnect_removed_network.h"
 #include "node/frontend/docker/swarm/in_use_check.h"
 #include "node/frontend/docker/swarm/networks.h"
 #include "store/level.h"

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "cluster/api/api.h"
-#include "node/frontend/docker/swarm/swarm_spec_part.h"
+#include "node/frontend/docker/swarm/swarm_spec_setting.h"
 #include "store/network/route.h"
 
 static const struct swarm_part *const tables[] = {swarm_container_parts, swarm_file_parts,

@@ -4,7 +4,7 @@
 #include "base/container/signals.h"
 #include "base/text/base64.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/frontend/docker/swarm/swarm_spec_part.h"
+#include "node/frontend/docker/swarm/swarm_spec_setting.h"
 
 #include <ctype.h>
 

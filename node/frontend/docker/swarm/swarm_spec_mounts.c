@@ -4,7 +4,7 @@
 #include "base/fs/path_normalize.h"
 #include "cluster/api/api.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/frontend/docker/swarm/swarm_spec_part.h"
+#include "node/frontend/docker/swarm/swarm_spec_setting.h"
 #include "store/secret/secret_variable.h"
 #include "store/spec/options.h"
 

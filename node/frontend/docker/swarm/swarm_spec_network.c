@@ -3,7 +3,7 @@
 #include "base/base.h"
 #include "cluster/api/api.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/frontend/docker/swarm/swarm_spec_part.h"
+#include "node/frontend/docker/swarm/swarm_spec_setting.h"
 
 enum {
     PICK_FROM = 30000, /* Swarm's range for ports without a number */

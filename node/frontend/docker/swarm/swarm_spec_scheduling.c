@@ -3,7 +3,7 @@
 #include "base/base.h"
 #include "base/container/device_request.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/frontend/docker/swarm/swarm_spec_part.h"
+#include "node/frontend/docker/swarm/swarm_spec_setting.h"
 
 enum {
     ALL_AT_ONCE = 10000, /* as the Compose reader stores a parallelism of 0 */

@@ -8,7 +8,7 @@
 
 #include "base/base.h"
 #include "cluster/api/api_network_check.h"
-#include "node/api/network/link_advice.h"
+#include "node/api/network/network_check_advice.h"
 
 #include <string.h>
 

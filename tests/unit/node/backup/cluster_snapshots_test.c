@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which cluster of a repository is restored, and from which snapshots. */
-#include "node/backup/restore/cluster_snapshots.h"
+#include "node/backup/restore/choose_cluster_snapshots.h"
 
 #include "base/base.h"
 

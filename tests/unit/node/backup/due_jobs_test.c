@@ -3,7 +3,7 @@
 #include "tests/unit/store/offsite_world.h"
 
 #include "node/backup/offsite/due_jobs.h"
-#include "store/storage/held_data_record.h"
+#include "store/storage/storage_had_data.h"
 
 enum {
     HOUR_MS = 3600000,

@@ -4,9 +4,9 @@
 #include "cli/common/files_scan.h"
 #include "node/backup/state/offsite_project_file.h"
 #include "node/backup/state/offsite_image.h"
-#include "runtime/image/image_fileset.h"
+#include "runtime/image/store_project_files.h"
 #include "runtime/image/image_upload.h"
-#include "runtime/volume/files_copy.h"
+#include "runtime/volume/project_files_copy.h"
 #include "tests/unit/runtime/runtime_lab.h"
 
 #include <sys/mman.h>

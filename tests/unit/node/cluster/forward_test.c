@@ -3,7 +3,7 @@
  * at link time. */
 #include "cluster/bus/bus.h"
 #include "cluster/bus/link_latency.h"
-#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
 #include "node/cluster/peers/unresponsive.h"
 #include "node/common/daemon.h"

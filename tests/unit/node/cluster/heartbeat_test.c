@@ -3,7 +3,7 @@
  * itself is part of this program, so that its judge can be called when the test says so. */
 #include "tests/unit/store/world.h"
 
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/heartbeat.c" /* NOLINT(bugprone-suspicious-include) */
 #include "tests/unit/node/controllers.h"
 

@@ -3,7 +3,7 @@
  * is part of this program, so that its timer ticks when the test says so. */
 #include "tests/unit/store/world.h"
 
-#include "node/cluster/member/daemon_parts.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.c" /* NOLINT(bugprone-suspicious-include) */
 
 #include "base/digest.h"

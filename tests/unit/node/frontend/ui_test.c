@@ -9,8 +9,8 @@
 
 #include "base/base.h"
 #include "node/frontend/ui/login_links.h"
-#include "node/frontend/ui/usage_reading.h"
-#include "node/frontend/ui/usage_samples.h"
+#include "node/frontend/ui/read_usage_counters.h"
+#include "node/frontend/ui/usage_history.h"
 
 static void a_ticket_is_good_once_and_not_for_long(void **state)
 {

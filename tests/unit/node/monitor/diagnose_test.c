@@ -9,9 +9,9 @@
 #include "base/reason.h"
 #include "cluster/api/api.h"
 #include "node/monitor/status/diagnose_encryption.h"
-#include "node/monitor/status/diagnose_kernel.h"
+#include "node/monitor/status/diagnose_kernel_lacks_drbd.h"
 #include "scheduler/lookup.h"
-#include "store/storage/dataset.h"
+#include "store/storage/locate_task_data.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -7,7 +7,7 @@
 #include "node/monitor/status/diagnose_restore_advice.h"
 #include "node/monitor/status/diagnose_offsite.h"
 #include "node/monitor/status/offsite_report.h"
-#include "node/plan/backup_plan.h"
+#include "node/plan/backup_coverage.h"
 #include "node/security/auth/rights.h"
 #include "store/offsite/database_backup_advice.h"
 #include "store/offsite/dump_load_command.h"

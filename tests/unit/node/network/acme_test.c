@@ -10,7 +10,7 @@
 #include "node/network/acme/lego_versions.h"
 #include "node/network/acme/renewal_times.h"
 #include "node/network/acme/settings.h"
-#include "node/network/acme/site_cert.h"
+#include "node/network/acme/parse_and_issue_x509.h"
 #include "node/network/acme/wanted_certs.h"
 #include "store/level.h"
 

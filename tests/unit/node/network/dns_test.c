@@ -4,7 +4,7 @@
 
 #include "node/network/dns/dns_internal.h"
 #include "node/network/dns/resolvers.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netsync.h"
 #include "node/task/reconcile.h"
 #include "runtime/net/network.h"

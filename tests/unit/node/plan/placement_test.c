@@ -6,8 +6,8 @@
 #include "scheduler/explain/why.h"
 #include "store/apply/refound/refound.h"
 #include "store/offsite/offsite_restores.h"
-#include "store/storage/dataset.h"
-#include "store/storage/held_data_record.h"
+#include "store/storage/locate_task_data.h"
+#include "store/storage/storage_had_data.h"
 
 #define DL           "/srv/dl"
 #define MEDIA        "/mnt/media"

@@ -4,7 +4,7 @@
 #include "tests/unit/node/replicated.h"
 
 #include "base/reason.h"
-#include "node/monitor/notify/alerts.h"
+#include "node/monitor/notify/choose_alerts_to_send.h"
 #include "node/monitor/status/diagnose_volume_copies.h"
 #include "node/plan/impact.h"
 #include "node/plan/stackplan.h"

@@ -8,7 +8,7 @@
 #include "node/task/agent/agent.h"
 #include "node/task/agent/task_drain.h"
 #include "node/task/container_poll.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/lease.h"
 #include "node/task/gates/lease_gate.h"
 #include "node/task/network/netsync.h"
@@ -20,7 +20,7 @@
 #include "base/mem.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "node/task/storage/volume_hold.h"
+#include "node/task/storage/stop_tasks_using_volume.h"
 #include "runtime/container/lifecycle/idle_sleep.h"
 
 #include <setjmp.h>

@@ -3,7 +3,7 @@
  * What a spec means on a machine. Every field of its options is set by itself, through the record's
  * own table: one that changes nothing of what is on disk would be dropped silently, so it fails.
  */
-#include "node/task/agent/task_container.h"
+#include "node/task/agent/task_to_container_spec.h"
 
 #include "base/cleanup.h"
 #include "base/err.h"

@@ -4,7 +4,7 @@
 
 #include "node/task/sleep/wake_order.h"
 #include "runtime/net/tcp_connections.h"
-#include "runtime/net/traffic_watch.h"
+#include "runtime/net/detect_incoming_requests.h"
 #include "runtime/swap/swap_out.h"
 
 #include <setjmp.h>

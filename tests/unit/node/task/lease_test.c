@@ -4,10 +4,10 @@
 
 #include "base/err.h"
 #include "base/time/clock.h"
-#include "node/cluster/peers/daemon_parts.h"
+#include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/read.h"
 #include "node/common/daemon.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "tests/unit/node/controllers.h"
 

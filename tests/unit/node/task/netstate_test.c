@@ -4,7 +4,7 @@
 #include "tests/unit/store/world.h"
 
 #include "node/common/daemon.h"
-#include "node/task/daemon_parts.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netpath.h"
 #include "node/task/network/netpaths.h"
 #include "node/task/network/netstate.h"

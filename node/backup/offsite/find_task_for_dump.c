@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/backup/offsite/find_task_for_dump.h"
+
+#include "base/base.h"
+#include "node/common/daemon.h"
+#include "node/task/daemon_state_for_tasks.h"
+#include "node/task/reconcile.h"
+#include "node/task/sleep/sleep.h"
+#include "node/task/storage/stop_tasks_using_volume.h"
+
+static bool is_dump_task(const struct agent *a, const struct offsite_item *item)
+{
+    cleanup_free char *service = str_printf("%s.%s", a->task.stack, a->task.service);
+    return str_equal(service, item->dump_service) && volume_hold_applies(a, item->storage, true);
+}
+
+static bool is_resting(const struct agent *a)
+{
+    bool never_again = a->phase == AGENT_DONE || a->phase == AGENT_GONE;
+    return never_again || (!agent_may_run(a) && a->ready && a->task.desired == DESIRED_RUN &&
+                           (a->task.stopped || spec_is_standalone(&a->spec)));
+}
+
+bool item_tasks_are_idle(const struct daemon *d, const struct offsite_item *item)
+{
+    if (!*str_or_empty(item->dump_service) || !reconcile_has_read(d->task->reconcile))
+        return false;
+    for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next)
+        if (is_dump_task(a, item) && !is_resting(a))
+            return false;
+    return true;
+}
+
+const struct agent *item_tasks_find_dumper(const struct daemon *d, const struct offsite_item *item,
+                                           bool any)
+{
+    for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next)
+        if ((a->phase == AGENT_RUN || sleep_is_stopped(a)) && a->step == 0 &&
+            a->task.desired == DESIRED_RUN && (any || a->health != HEALTH_STARTING) &&
+            is_dump_task(a, item))
+            return a;
+    return NULL;
+}

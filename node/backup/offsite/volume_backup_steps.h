@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * volume_backup_steps - the blocking steps of a backup of volumes. save_volumes.c says when each
+ * runs.
+ *
+ * Each volume is backed up by the first of these methods that applies: take a reflink snapshot, run
+ * the service's dump command, stop the services that write to the volume, or read the files while
+ * they are in use. With the last method, SQLite databases are replaced by consistent copies
+ * (saved_databases.h).
+ *
+ * A "claim" (job_claim.h) is a group of backup jobs that this node has taken on, and a "capture" is
+ * the state of one of them. Call capture_wake() and capture_inspect() first. capture_dump() and
+ * capture_copy() follow as the methods require, then capture_upload() and capture_release().
+ */
+#ifndef WHERRY_NODE_BACKUP_OFFSITE_VOLUME_BACKUP_STEPS_H
+#define WHERRY_NODE_BACKUP_OFFSITE_VOLUME_BACKUP_STEPS_H
+
+#include "node/backup/offsite/backup_source_directory.h"
+#include "node/backup/offsite/run_claimed_jobs.h"
+#include "runtime/common/file_stamps.h"
+
+/* One job of the claim. */
+struct capture {
+    struct claim_job *job;
+    struct item_source source;
+    bool is_idle; /* the service with the dump command is stopped, so no dump is needed */
+    /* For the dump. */
+    char container[24];
+    struct secret_mask *mask; /* hides the container's secrets in error messages; owned */
+    struct backup_spec backup;
+    int64_t dump_max_bytes; /* 0: no limit */
+    /* Set by the worker threads. */
+    struct err err; /* the code is not 0 if this capture has failed */
+    enum offsite_method method;
+    bool needs_hold; /* the services that write to the volume must be stopped */
+    /* No local copy can be made, usually for lack of space, so those services stay stopped until
+     * the upload ends. */
+    bool in_place;
+    int64_t bytes;   /* the size of the files; 0: not known */
+    int64_t time_ms; /* the moment whose data the backup contains */
+    char *copy;      /* the directory with a local copy of the volume, or NULL */
+    /* The inode numbers and change times of the files that @copy was made from. */
+    struct file_stamps originals;
+    char *dump; /* the path of the dump file, or NULL */
+};
+
+/* Wake the frozen containers @sleepers, and let them run for a few seconds. A program that saves on
+ * a timer, as Redis does, has not saved since it was frozen for being idle. */
+void capture_wake(struct claim *claim, char *const *sleepers, size_t n);
+
+/* Open the source directory of each capture, and choose its method. Fails if a method would stop a
+ * service although the backup target cannot be reached. Any other failure is stored in the err
+ * field of its capture. */
+int capture_inspect(struct claim *claim, struct capture *captures, size_t n, struct err *err);
+
+/* Run the dump of @capture in its container. */
+int capture_dump(struct claim *claim, struct capture *capture, struct err *err);
+
+/* Take the reflink snapshots, and copy the volumes whose services were stopped. A failure is stored
+ * in the err field of its capture. */
+void capture_copy(struct claim *claim, struct capture *captures, size_t n);
+
+/* Save @capture in the repository. */
+int capture_upload(struct claim *claim, struct capture *capture, struct err *err);
+
+/* Free what @capture holds. Files on disk are not deleted. */
+void capture_release(struct capture *capture);
+
+#endif

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * agent_task_source - where the task of an agent (agent.h) comes from: the cluster's state, or the local
+ * record of a standalone container (standalone.h). The agent applies the same rules to both.
+ *
+ * An agent is the state machine that runs one task on this node. Its owner creates and frees it,
+ * and gives it this table of callbacks for all that differs between the two sources. A "step" is
+ * one call of agent_step(), which does whatever is due. Loop thread.
+ */
+#ifndef WHERRY_NODE_TASK_AGENT_AGENT_TASK_SOURCE_H
+#define WHERRY_NODE_TASK_AGENT_AGENT_TASK_SOURCE_H
+
+#include <stdbool.h>
+
+struct agent;
+struct gate;
+struct task_observation;
+
+struct agent_owner {
+    /* The owner creates the container, so the agent skips its phases FETCH and CREATE. */
+    bool creates_container;
+    /* Return the gates that this owner's agents must pass, in order, followed by NULL. A gate is a
+     * check that can delay a task or stop its run (gate.h). */
+    const struct gate *const *(*gates)(void);
+    /* Each of these three begins a job on a worker thread, as agent_run_start(), agent_run_look()
+     * and agent_run_remove() do. start() begins run a->run of the container, which must end at
+     * a->deadline_ms unless that is 0. look() polls the runtime for the container's state. remove()
+     * removes the container, its network namespace and its own volumes. */
+    void (*start)(struct agent *a);
+    void (*look)(struct agent *a);
+    void (*remove)(struct agent *a);
+    /* Record a change of the task's status, for example in the cluster's state. This callback may
+     * be NULL. */
+    void (*report)(struct agent *a, const struct task_observation *observation);
+    /* Ask the owner to end the task, because its container has --rm and has finished. The agent
+     * repeats this call until the task has ended. */
+    void (*request_end)(struct agent *a);
+    /* Called after each step of the agent. The next step is due at agent_due_ms(). Do not free the
+     * agent here. */
+    void (*on_stepped)(struct agent *a);
+    /* Called when the agent's container has been removed. Do not free the agent here. */
+    void (*on_removed)(struct agent *a);
+};
+
+/* The owner of the cluster's tasks on this node (reconcile.h). */
+extern const struct agent_owner cluster_owner;
+
+#endif

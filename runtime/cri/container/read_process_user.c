@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "runtime/cri/container/read_process_user.h"
+
+#include "base/base.h"
+#include "base/fs/file.h"
+#include "base/text/json_path.h"
+#include "runtime/common/internal.h"
+
+enum {
+    BUNDLE_BYTES_MAX = 16 << 20,
+};
+
+CRI(ContainerUser) *container_user_read(const struct runtime *rt, const char *core_id,
+                                        struct arena *arena)
+{
+    cleanup_free char *dir = container_state_dir(rt, core_id);
+    cleanup_free char *path = str_printf("%s/config.json", dir);
+    cleanup_buf struct buf text = BUF_INIT;
+    if (file_read(path, BUNDLE_BYTES_MAX, &text, NULL) < 0)
+        return NULL;
+    /* An unlimited rlimit does not fit a JSON integer of jansson. */
+    json_auto_t *bundle = json_loadb(text.data, text.len, JSON_DECODE_INT_AS_REAL, NULL);
+    const json_t *given = json_path_get(bundle, "process.user", 0, NULL);
+    const json_t *groups = json_object_get(given, "additionalGids");
+    if (!given)
+        return NULL;
+    CRI(ContainerUser) *user = CRI_NEW(arena, ContainerUser);
+    CRI(LinuxContainerUser) *ids = CRI_SET(arena, user->linux_);
+    ids->uid = (int64_t)json_number_value(json_object_get(given, "uid"));
+    ids->gid = (int64_t)json_number_value(json_object_get(given, "gid"));
+    for (size_t i = 0; i < json_array_size(groups); i++)
+        CRI_APPEND(arena, ids, supplemental_groups,
+                   (int64_t)json_number_value(json_array_get(groups, i)));
+    return user;
+}
