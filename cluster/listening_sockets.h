@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * listening_sockets - the TCP sockets of a server that listens on several addresses, which come and go.
+ * listening_sockets - the TCP sockets of a server that listens on several addresses, which come and
+ * go.
  *
  * Use it only on the event loop's thread.
  */

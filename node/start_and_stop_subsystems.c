@@ -48,8 +48,8 @@
 #include "node/task/standalone/standalone.h"
 #include "node/task/storage/storage_watcher.h"
 #include "node/task/storage/watch_file_servers.h"
-#include "node/task/storage/watch_replaced_mounts.h"
 #include "node/task/storage/watch_host_paths.h"
+#include "node/task/storage/watch_replaced_mounts.h"
 #include "node/task/storage/watch_storage_records.h"
 
 /* --- what connects parts that may not include each other -------------------------------------- */

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * start_and_stop_subsystems - starts, notifies and stops the daemon's subsystems ("parts") in order.
+ * start_and_stop_subsystems - starts, notifies and stops the daemon's subsystems ("parts") in
+ * order.
  *
- * A new part is one row in daemon_parts_table.c. Most parts are controllers (common/controller.h),
- * so their row only starts them. Loop thread.
+ * A new part is one row in start_and_stop_subsystems.c. Most parts are controllers
+ * (common/controller.h), so their row only starts them. Loop thread.
  *
  *     parts_start(STAGE_MACHINE) → parts_start(STAGE_NODE) → parts_on_change()* → parts_stop()
  */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * systemd_watchdog - tells the service manager that the daemon is ready and that its loop still runs, which
- * systemd's watchdog waits for. It also sends the one-line status that `systemctl status` shows.
+ * systemd_watchdog - tells the service manager that the daemon is ready and that its loop still
+ * runs, which systemd's watchdog waits for. It also sends the one-line status that `systemctl
+ * status` shows.
  *
  * Its timer does not keep the loop alive. Loop thread.
  */

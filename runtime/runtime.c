@@ -17,8 +17,8 @@
 #include "runtime/container/quota_cgroup.h"
 #include "runtime/image/image.h"
 #include "runtime/image/index/index.h"
-#include "runtime/volume/volume_snapshot.h"
 #include "runtime/volume/check_volumes_disk_mounted.h"
+#include "runtime/volume/volume_snapshot.h"
 
 #include <errno.h>
 #include <sys/stat.h>

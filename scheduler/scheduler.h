@@ -184,8 +184,9 @@ struct plan {
     size_t steps_n;
     struct unplaced *unplaced;
     size_t unplaced_n;
-    int64_t wake_ms;         /* ask again then even if nothing changes; 0: no need */
-    struct data_index *data; /* of its view, from which it borrows (store/storage/locate_task_data.h) */
+    int64_t wake_ms; /* ask again then even if nothing changes; 0: no need */
+    struct data_index
+        *data; /* of its view, from which it borrows (store/storage/locate_task_data.h) */
 };
 
 /* Plan the next step for @view, whose now_ms is the only time there is.

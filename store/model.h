@@ -368,7 +368,8 @@ struct task {
     struct task_problem problem FIELD(.since = 10);
     bool stopped FIELD(.since = 10); /* keep the container, but do not run it (stopped_slot) */
     int64_t stop_grace_ms FIELD(.since = 10); /* of that stop; 0: the spec's; -1: kill at once */
-    /* Of its slot volumes (slot_data.h), and whether they start without the slot's data. */
+    /* Of its slot volumes (replica_volume_location.h), and whether they start without the slot's
+     * data. */
     int64_t volume_generation FIELD(.since = 10);
     bool renews_volumes FIELD(.since = 10);
     int64_t partner_task FIELD(.since = 10); /* that it runs beside (spec.partner); 0: none */
@@ -492,9 +493,10 @@ struct volume {
     int64_t files_ms FIELD(.since = 9);
     int64_t created_index;
     int64_t modified_index;
-    char *checkout FIELD(.since = 10); /* that sent @files (runtime/volume/project_files_to_keep.h) */
-    char *source FIELD(.since = 10);   /* "HOST:PATH" of the directory that it was deployed from */
-    int64_t copies FIELD(.since = 10); /* that it is to have; 0: one */
+    char *
+        checkout FIELD(.since = 10); /* that sent @files (runtime/volume/project_files_to_keep.h) */
+    char *source FIELD(.since = 10); /* "HOST:PATH" of the directory that it was deployed from */
+    int64_t copies FIELD(.since = 10);    /* that it is to have; 0: one */
     bool copies_given FIELD(.since = 10); /* by its Compose file, not by the cluster's default */
     struct replication replication FIELD(.since = 10);
     char *backup FIELD(.since = 10);      /* its schedule, as backup_spec.schedule */

@@ -139,7 +139,7 @@ void dockerfile_simplify(const char *text, const struct build_scope *scope,
 int dockerfile_declare(const struct dockerfile *file, const struct recipe *recipe,
                        const struct instruction *step, struct build_scope *scope, struct err *err);
 
-/* --- dockerfile_arguments.c --- */
+/* --- instruction_arguments.c --- */
 
 /* Parse @text as the exec form, a JSON array of strings. Returns NULL if @text is in shell form.
  * The caller owns the array. */

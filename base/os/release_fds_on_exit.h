@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * release_fds_on_exit - release the descriptors of a process that exits while threads hang in the kernel.
- * Those threads would keep its locks and sockets open, so the next process could not start.
+ * release_fds_on_exit - release the descriptors of a process that exits while threads hang in the
+ * kernel. Those threads would keep its locks and sockets open, so the next process could not start.
  */
 #ifndef WHERRY_BASE_OS_RELEASE_FDS_ON_EXIT_H
 #define WHERRY_BASE_OS_RELEASE_FDS_ON_EXIT_H

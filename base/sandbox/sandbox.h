@@ -108,9 +108,9 @@ void sandbox_add_programs(struct sandbox *box);
 /* Add /dev/null and the other harmless devices. */
 void sandbox_add_devices(struct sandbox *box, enum sandbox_mode mode);
 
-/* Add the machine's resolver files, and the variables that name its proxies (base/net/proxy_variables.h).
- * If the IP address @name_server is given, the sandbox uses that DNS server instead of the
- * machine's. */
+/* Add the machine's resolver files, and the variables that name its proxies
+ * (base/net/proxy_variables.h). If the IP address @name_server is given, the sandbox uses that DNS
+ * server instead of the machine's. */
 void sandbox_add_internet(struct sandbox *box, const char *name_server);
 
 /* Write @text to a new file at the absolute @path in the sandbox. Only the root user can read the

@@ -26,7 +26,7 @@ struct secret_text {
 enum drawn_verdict {
     DRAWN_NOT,   /* the value is a setting: use the new value */
     DRAWN_WHOLE, /* the whole value is generated: keep the stored value */
-    DRAWN_WORDS, /* use the new text, but keep the stored random words (random_word.h) */
+    DRAWN_WORDS, /* use the new text, but keep the stored random words (detect_random_words.h) */
 };
 
 /* Returns the @len bytes at @data without their trailing line endings. A zero byte must follow the

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * live_copy_caught_up - decide when a live copy of a tree (tree_reader.h) has caught up, so that its
- * writers can be stopped for the last pass.
+ * live_copy_caught_up - decide when a live copy of a tree (tree_reader.h) has caught up, so that
+ * its writers can be stopped for the last pass.
  *
  * A live copy runs while programs still write to the tree. It works in passes: the first copies
  * everything, and each later pass copies what has changed since the one before. Pure; any thread.

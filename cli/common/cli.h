@@ -134,7 +134,7 @@ struct cli {
 /* Find the command in @argv, read its options, run it. Returns the exit status. */
 int cli_main(const struct program *program, int argc, char **argv);
 
-/* --- commands (command.c, command_path.c and help.c) -------------------------------------------
+/* --- commands (command.c, find_command.c and help.c) -------------------------------------------
  */
 
 /* The command of that name ("list" is "ls", "remove" is "rm"), or NULL. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * detect_lfs_and_sops_files - detect files in a checkout that do not hold their real content: Git LFS
- * pointers, and files that sops has encrypted.
+ * detect_lfs_and_sops_files - detect files in a checkout that do not hold their real content: Git
+ * LFS pointers, and files that sops has encrypted.
  */
 #ifndef WHERRY_CLI_COMMON_DETECT_LFS_AND_SOPS_FILES_H
 #define WHERRY_CLI_COMMON_DETECT_LFS_AND_SOPS_FILES_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * find_node_with_object - find the node that has a volume, image or standalone container that the connected
- * node does not have. Each of these exists on one node.
+ * find_node_with_object - find the node that has a volume, image or standalone container that the
+ * connected node does not have. Each of these exists on one node.
  */
 #ifndef WHERRY_CLI_COMMON_FIND_NODE_WITH_OBJECT_H
 #define WHERRY_CLI_COMMON_FIND_NODE_WITH_OBJECT_H

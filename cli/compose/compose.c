@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "cli/compose/compose_files.h"
-#include "cli/compose/compose_recorded_inputs.h"
-#include "cli/compose/compose_mount_paths.h"
 #include "cli/compose/compose_in_memory.h"
+#include "cli/compose/compose_mount_paths.h"
+#include "cli/compose/compose_recorded_inputs.h"
 #include "cli/compose/ingress/compose_ingress.h"
 #include "cli/compose/keys/compose_sleep.h"
 

@@ -2,8 +2,8 @@
 #include "cli/compose/compose_files.h"
 
 #include "base/base.h"
-#include "cli/compose/compose_recorded_inputs.h"
 #include "cli/compose/compose_in_memory.h"
+#include "cli/compose/compose_recorded_inputs.h"
 #include "cli/compose/yaml/yaml_syntax_fixes.h"
 
 #include <stdarg.h>

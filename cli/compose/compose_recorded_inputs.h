@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * compose_recorded_inputs - record the files and variables that the Compose reader used, so that the cluster
- * can store them and the project can be read again later.
+ * compose_recorded_inputs - record the files and variables that the Compose reader used, so that
+ * the cluster can store them and the project can be read again later.
  *
  *     struct compose_inputs inputs = {0};
  *     compose_load(&(struct compose_options){..., .inputs = &inputs}, &project, &errors);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * branch_preview - turn a project into a preview: a temporary stack for a git branch, which shares nothing
- * with the production stack.
+ * branch_preview - turn a project into a preview: a temporary stack for a git branch, which shares
+ * nothing with the production stack.
  *
  * The rewrite makes ordinary Compose files work as previews, but is not a security boundary. A
  * hostile file is contained by the limited rights of the preview's API token, and by the check of

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * swarm_to_compose - reconstruct the Compose file of a Swarm stack. This is needed because Swarm stores
- * only the services, not the file that they were deployed from.
+ * swarm_to_compose - reconstruct the Compose file of a Swarm stack. This is needed because Swarm
+ * stores only the services, not the file that they were deployed from.
  *
  * Standalone configs, secrets and networks are declared `external`, so the file holds no secret's
  * content. Pure.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * kube_first_and_last_passes - the first and last passes of the Kubernetes reader, and the node type of its YAML
- * trees. kube_reader.h has the passes in between.
+ * kube_first_and_last_passes - the first and last passes of the Kubernetes reader, and the node
+ * type of its YAML trees. kube_reader.h has the passes in between.
  */
 #ifndef WHERRY_CLI_KUBE_KUBE_FIRST_AND_LAST_PASSES_H
 #define WHERRY_CLI_KUBE_KUBE_FIRST_AND_LAST_PASSES_H
@@ -62,7 +62,7 @@ void kube_sort_kinds(struct kube *k);
 bool kube_is_skipped(const struct kube *k, const char *kind, const char *name);
 
 /* Report an error for each pod that a role gives rights in the Kubernetes API, which Wherry does
- * not have (kube_roles.c). Call this after all pods have been added to k->pods.
+ * not have (kube_refuse_api_access.c). Call this after all pods have been added to k->pods.
  */
 void kube_judge_roles(struct kube *k);
 
@@ -73,8 +73,8 @@ void kube_read_data(struct kube *k);
 void kube_report_unused_data(struct kube *k);
 
 /* Return the keys that a SealedSecret or ExternalSecret defines for the Secret @name, as an array
- * that the caller frees (kube_managed_secrets.c). Returns NULL if there is no such object, or if
- * the object does not list all the keys. */
+ * that the caller frees (kube_sealed_external_secrets.c). Returns NULL if there is no such object,
+ * or if the object does not list all the keys. */
 const struct yaml **kube_managed_keys(const struct kube *k, const char *namespace, const char *name,
                                       size_t *ret_n);
 

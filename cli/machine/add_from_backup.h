@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * add_from_backup - restore a cluster from an off-site backup onto the given machines, for 'machine add
+ * add_from_backup - restore a cluster from an off-site backup onto the given machines, for 'machine
+ * add
  * --restore'.
  *
  * The cluster that the user is logged in to is never called: it is either the lost cluster, or the

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * os_ab_partitions - read the state of the two A/B system partitions (slots) of a node that runs Wherry's
- * OS image.
+ * os_ab_partitions - read the state of the two A/B system partitions (slots) of a node that runs
+ * Wherry's OS image.
  *
  * The state comes from the node's wherry-slot tool, whose source is in deploy/os/slots/. Any
  * thread.

@@ -30,9 +30,9 @@ struct volume_address {
 
 /* Resolve the volume name that a user typed. If @node (--node) is given, the result is the volume
  * of exactly that name on @node. Otherwise it is the volume that services use, on the node that
- * holds their data. For a volume that belongs to one replica (store/storage/replica_volume_location.h), the
- * resulting name may be @name plus a suffix. A command that deletes a volume must not use this
- * function. */
+ * holds their data. For a volume that belongs to one replica
+ * (store/storage/replica_volume_location.h), the resulting name may be @name plus a suffix. A
+ * command that deletes a volume must not use this function. */
 struct volume_address volume_resolve(struct cli *cli, const char *node, const char *name);
 
 /* Free the fields of @address. */

@@ -3,8 +3,8 @@
  * volume_anonymous - the subcommands of `wherry volume` for the anonymous volumes of services.
  *
  * A slot is one replica's position in a service; it stays when its task is replaced. Anonymous
- * volumes belong to a slot (store/storage/replica_volume_location.h), which is why the functions are called
- * volume_slots_*.
+ * volumes belong to a slot (store/storage/replica_volume_location.h), which is why the functions
+ * are called volume_slots_*.
  */
 #ifndef WHERRY_CLI_RESOURCE_VOLUME_ANONYMOUS_H
 #define WHERRY_CLI_RESOURCE_VOLUME_ANONYMOUS_H

@@ -4,7 +4,8 @@
  * image's VOLUMEs.
  *
  * Both kinds are called slot volumes, because they belong to a slot: the position of one replica in
- * its service (store/storage/replica_volume_location.h). That is why the functions are named slot_advice_*.
+ * its service (store/storage/replica_volume_location.h). That is why the functions are named
+ * slot_advice_*.
  */
 #ifndef WHERRY_CLI_SERVICE_ANONYMOUS_VOLUME_ADVICE_H
 #define WHERRY_CLI_SERVICE_ANONYMOUS_VOLUME_ADVICE_H

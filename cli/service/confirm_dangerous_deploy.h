@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * confirm_dangerous_deploy - show what the checks of a deploy or rollback have found, and decide whether to
- * go on.
+ * confirm_dangerous_deploy - show what the checks of a deploy or rollback have found, and decide
+ * whether to go on.
  *
  * A "finding" is a structured warning. It is "dangerous" if a running service would lose something,
  * such as its data (cluster/api/api_deploy.h). A person at a terminal is asked to confirm dangerous

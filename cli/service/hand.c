@@ -7,10 +7,10 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/compose/compose_reader.h"
-#include "cli/service/stop_dependents_first.h"
 #include "cli/service/confirm_dangerous_deploy.h"
 #include "cli/service/rollout.h"
 #include "cli/service/stack_rollback.h"
+#include "cli/service/stop_dependents_first.h"
 #include "cli/service/stop_on_full_disk.h"
 #include "cli/service/wait_with_sidecars.h"
 

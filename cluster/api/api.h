@@ -14,6 +14,7 @@
 #define WHERRY_CLUSTER_API_API_H
 
 #include "cluster/api/api_build.h"
+#include "cluster/api/api_builtin_registry.h"
 #include "cluster/api/api_container.h"
 #include "cluster/api/api_content.h"
 #include "cluster/api/api_deploy.h"
@@ -33,7 +34,6 @@
 #include "cluster/api/api_notify.h"
 #include "cluster/api/api_port.h"
 #include "cluster/api/api_project_files.h"
-#include "cluster/api/api_builtin_registry.h"
 #include "cluster/api/api_registry.h"
 #include "cluster/api/api_replica_volumes.h"
 #include "cluster/api/api_service.h"

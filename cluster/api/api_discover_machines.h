@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_discover_machines - the reply of node.discover, which lists the machines that wait to join on the
- * nodes' local networks. Anybody on such a network can pose as a waiting machine, under any name.
+ * api_discover_machines - the reply of node.discover, which lists the machines that wait to join on
+ * the nodes' local networks. Anybody on such a network can pose as a waiting machine, under any
+ * name.
  */
 #ifndef WHERRY_CLUSTER_API_API_DISCOVER_MACHINES_H
 #define WHERRY_CLUSTER_API_API_DISCOVER_MACHINES_H

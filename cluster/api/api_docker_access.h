@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * api_docker_access - the records that set up access to a node for Docker's tools. Included by api.h.
+ * api_docker_access - the records that set up access to a node for Docker's tools. Included by
+ * api.h.
  *
  * The methods, as request -> reply:
  *

@@ -3,10 +3,11 @@
  * stored_project - the files and variables that a deploy from the command line has read. They are
  * stored so that the web UI can deploy the project again with an edit.
  *
- * The command line collects this record (cli/compose/compose_recorded_inputs.h) and sends it with the
- * deploy. The node keeps the record encrypted (node/security/trust/project_encryption.h), and gives
- * the full content only to the confined process that applies an edit (cli/service/web_ui_edit.h).
- * Mounted files and build contexts are not stored: an edit keeps the deployed mounts and images.
+ * The command line collects this record (cli/compose/compose_recorded_inputs.h) and sends it with
+ * the deploy. The node keeps the record encrypted (node/security/trust/project_encryption.h), and
+ * gives the full content only to the confined process that applies an edit
+ * (cli/service/web_ui_edit.h). Mounted files and build contexts are not stored: an edit keeps the
+ * deployed mounts and images.
  */
 #ifndef WHERRY_CLUSTER_API_STORED_PROJECT_H
 #define WHERRY_CLUSTER_API_STORED_PROJECT_H

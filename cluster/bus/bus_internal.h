@@ -8,7 +8,7 @@
  *     bus_vouch.c    which process speaks for a member, when there may be two
  *     bus_stranger.c the listener's side of a join, and what else comes in
  *     bus_join.c     the joiner's side
- *     bus_link.c     round trips, and the timeouts that follow them
+ *     bus_measure_latency.c     round trips, and the timeouts that follow them
  *     bus_nat_detour.c   dialling through a tunnel
  *     bus_connect.c  dialling an address that an operator gave
  *
@@ -149,7 +149,7 @@ struct conn {
     struct join *join;
     struct connecting *connecting; /* bus_connect() waits for it */
 
-    /* bus_link.c */
+    /* bus_measure_latency.c */
     int64_t sampled_ms;
     int64_t pinged_ms;
     bool awaits_pong;
@@ -323,7 +323,7 @@ void vouch_on_down(struct peer *p, struct bus *bus);
 /* Judge what is due; the earliest of the others lowers *@next_ms. */
 void vouch_check_due(struct bus *bus, int64_t *next_ms);
 
-/* --- bus_link.c --- */
+/* --- bus_measure_latency.c --- */
 
 /* TCP has connected: set its timeout, and give the handshake more time if the link is slow. */
 void link_on_start(struct conn *conn);

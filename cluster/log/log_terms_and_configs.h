@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * log_terms_and_configs - our own record of the term and configuration at each index of the Raft log.
+ * log_terms_and_configs - our own record of the term and configuration at each index of the Raft
+ * log.
  *
  * libraft keeps its log private, and each version stores it differently. But every change passes
  * through our wrapper (cluster/raft/shim.c), which records it here: a load, an append, a

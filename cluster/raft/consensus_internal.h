@@ -5,7 +5,7 @@
  *     consensus.c   the turn, leadership, the progress file, stop, what may be asked
  *     consensus_start.c
  *     shim.c        what stands between libraft and its raft_io: timer, disk
- *     log_mirror.c  what the log has, which libraft keeps to itself
+ *     log_terms_and_configs.c  what the log has, which libraft keeps to itself
  *     raft_ids.c    node ids and raft ids
  *     shim_promise.c   the record of what was acknowledged
  *     shim_send.c, shim_receive.c   the same for messages

@@ -14,14 +14,14 @@ export ZIG_GLOBAL_CACHE_DIR = $(abspath $(MAC)/zig)
 export ZIG_LOCAL_CACHE_DIR = $(ZIG_GLOBAL_CACHE_DIR)
 
 # Of the daemon's own files the client has none. The files in this directory stand in for their namesakes in base/.
-CLIENT_LEFT_OUT = %/main.c cli/web_ui_deploy.c $(addprefix cli/git/git_,fetch.c job.c sandbox.c prepare_checkout.c) \
+CLIENT_LEFT_OUT = %/main.c cli/web_ui_deploy.c $(addprefix cli/git/,git_fetch.c poll_and_deploy_job.c git_sandbox.c git_prepare_checkout.c) \
   base/sandbox/% base/tree/tree_% base/tree/changed_blocks.c base/dockerfile/copy_staging.c base/offsite/offsite_ssh.c \
-  $(patsubst %,base/%.c,log log_writer mem_tune net/connection_limit net/proxy os/fd_release os/mem_lock os/sd_notify os/user_namespace) \
+  $(patsubst %,base/%.c,log log_writer mem_tune net/connection_limit net/proxy_variables os/release_fds_on_exit os/mem_lock os/sd_notify os/user_namespace) \
   $(wildcard $(addprefix base/*/,$(notdir $(wildcard deploy/macos/*.c))))
-CLIENT_STORE = git/git_source known_level model network/encryption network/forward_auth network/route network/service_names \
-  offsite/offsite_advice offsite/offsite_database resource_owner secret/secret_variable spec/autoscale_check \
+CLIENT_STORE = git/git_source feature_level_of_state model network/encryption network/forward_auth network/route network/service_names \
+  offsite/database_backup_advice offsite/detect_database resource_owner secret/secret_variable spec/autoscale_check \
   spec/docker_access spec/health_check spec/lifecycle spec/options spec/pod_check spec/pre_start spec/privilege \
-  spec/sleep_spec spec/stateful storage/dataset storage/host_path storage/per_replica storage/slot_data \
+  spec/sleep_spec spec/stateful storage/locate_task_data storage/host_path storage/per_replica_volumes storage/replica_volume_location \
   storage/storage task/run_once
 CLIENT_SRC = $(filter-out $(CLIENT_LEFT_OUT),$(CLI) $(BASE) $(wildcard cluster/api/*.c cluster/pki/*.c cluster/rpc/client*.c \
   deploy/macos/*.c)) $(CLIENT_STORE:%=store/%.c) $(addprefix cluster/,address.c backup.c rpc/wire.c) \

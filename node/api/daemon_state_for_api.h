@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_state_for_api - the daemon's state for the API: its callers, and counts of the calls in progress.
+ * daemon_state_for_api - the daemon's state for the API: its callers, and counts of the calls in
+ * progress.
  */
 #ifndef WHERRY_NODE_API_DAEMON_STATE_FOR_API_H
 #define WHERRY_NODE_API_DAEMON_STATE_FOR_API_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * copy_deploy_files_to_volume - copies deployed files into a volume on this machine. Such a volume replaces the
- * bind mount of a directory next to a Compose file.
+ * copy_deploy_files_to_volume - copies deployed files into a volume on this machine. Such a volume
+ * replaces the bind mount of a directory next to a Compose file.
  *
  * A volume may keep its content in the user's own directory (volume.folder). That directory is
  * never mounted or linked below the data directory, which has only an empty placeholder for the

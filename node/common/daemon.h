@@ -78,7 +78,7 @@ struct daemon {
     struct swap *swap;
     struct shutdown *shutdown; /* NULL until it is signalled to exit */
 
-    /* What each folder runs, for itself and those above it: its daemon_parts.h. Never NULL. */
+    /* The state of each subsystem, which its daemon_state_for_*.h defines. Never NULL. */
     struct reach_parts *reach;
     struct member_parts *member;
     struct trust_parts *trust;

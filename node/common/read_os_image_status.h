@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * read_os_image_status - read what the operating system image (deploy/os/) says about itself and this boot.
+ * read_os_image_status - read what the operating system image (deploy/os/) says about itself and
+ * this boot.
  *
  * It reads a few bytes from the read-only root and from /run, so the loop thread may call it.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * backup_coverage - the part of a deploy's plan (its preview) that says which of the stack's data the
- * off-site backups will save.
+ * backup_coverage - the part of a deploy's plan (its preview) that says which of the stack's data
+ * the off-site backups will save.
  *
  * Pure functions; any thread that owns the state.
  */

@@ -21,7 +21,7 @@ void dangers_add(struct plan_reply *plan, enum deploy_level level, int reason, c
 /* Add a finding to @plan for the data and the protection (sign-in, allowed addresses, egress rules)
  * that the services of @stack have now (states->before) but would lose by the deploy
  * (states->after). This also adds the plan's "data" items, which list the changes of storage
- * (storage_plan.h). */
+ * (storage_changes.h). */
 void dangers_compare(const struct plan_states *states, const char *stack, struct plan_reply *plan);
 
 /* Add a finding to @plan if @request lacks variables or optional files that the stack was last

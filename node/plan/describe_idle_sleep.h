@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * describe_idle_sleep - describes what happens to the tasks of a service with the `sleep` option when they
- * are idle: they are stopped, frozen, or frozen and swapped out.
+ * describe_idle_sleep - describes what happens to the tasks of a service with the `sleep` option
+ * when they are idle: they are stopped, frozen, or frozen and swapped out.
  *
  * The outcome depends on whether the tasks' nodes have swap. For a service that has no tasks yet,
  * the nodes that could run the service are considered. Any thread that owns the store.

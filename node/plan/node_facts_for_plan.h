@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * node_facts_for_plan - the facts that a deploy's plan (its preview) needs but that are not in the cluster's
- * state, such as the images and the free disk space of each node.
+ * node_facts_for_plan - the facts that a deploy's plan (its preview) needs but that are not in the
+ * cluster's state, such as the images and the free disk space of each node.
  *
  * node/api/deploy/storage_survey.h collects the facts by sending a survey to the nodes. Pure
  * functions; any thread.

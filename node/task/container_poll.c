@@ -6,8 +6,8 @@
 #include "node/common/daemon.h"
 #include "node/task/agent/agent.h"
 #include "node/task/daemon_state_for_tasks.h"
-#include "node/task/health/track_listening_ports.h"
 #include "node/task/health/port_check.h"
+#include "node/task/health/track_listening_ports.h"
 
 struct look {
     struct agent *agent;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_state_for_tasks - the daemon's state for the tasks and other containers on this node. A witness (a
- * node that only votes, and runs no containers) has only @report and @heard_sleep.
+ * daemon_state_for_tasks - the daemon's state for the tasks and other containers on this node. A
+ * witness (a node that only votes, and runs no containers) has only @report and @heard_sleep.
  */
 #ifndef WHERRY_NODE_TASK_DAEMON_STATE_FOR_TASKS_H
 #define WHERRY_NODE_TASK_DAEMON_STATE_FOR_TASKS_H

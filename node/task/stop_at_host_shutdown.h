@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stop_at_host_shutdown - when the machine shuts down, the daemon stops its containers before it exits.
+ * stop_at_host_shutdown - when the machine shuts down, the daemon stops its containers before it
+ * exits.
  *
  *     SIGTERM ──► is the machine shutting down? ──no──► exit; containers keep running
  *                     └──yes──► stop every task ──none is left running──► exit

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * pod_options_check - validates the Kubernetes-specific settings of a container (pod_options.h). Pure.
+ * pod_options_check - validates the Kubernetes-specific settings of a container (pod_options.h).
+ * Pure.
  */
 #ifndef WHERRY_RUNTIME_BUNDLE_POD_OPTIONS_CHECK_H
 #define WHERRY_RUNTIME_BUNDLE_POD_OPTIONS_CHECK_H

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * vm_agent_protocol - the wire format of a stream to the agent in a virtual machine (runtime/vm/vm.h).
+ * vm_agent_protocol - the wire format of a stream to the agent in a virtual machine
+ * (runtime/vm/vm.h).
  *
  * A frame consists of a kind, a number and a length (32 bits each, in native byte order), followed
  * by that many bytes of data. The guest is untrusted, so the host limits the length and the wait,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * read_former_copy - read the files in a former copy of a replicated volume, whose disk image was kept as
- * an ordinary volume by drbd_copy_set_aside().
+ * read_former_copy - read the files in a former copy of a replicated volume, whose disk image was
+ * kept as an ordinary volume by drbd_copy_set_aside().
  *
  * Blocking; any thread.
  */

@@ -9,9 +9,9 @@
 #include "runtime/common/tree_copy.h"
 #include "runtime/container/container.h"
 #include "runtime/drbd/drbd_copy_fs.h"
+#include "runtime/volume/container_dir_to_volume.h"
 #include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/volume.h"
-#include "runtime/volume/container_dir_to_volume.h"
 #include "runtime/volume/volume_replace.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * volume_conversion - convert an ordinary volume to a replicated one or back, by copying its files in
- * passes.
+ * volume_conversion - convert an ordinary volume to a replicated one or back, by copying its files
+ * in passes.
  *
  *     conversion_new() → conversion_copy_ahead() ... → (the writers stop) → conversion_finish()
  *
@@ -28,7 +28,8 @@ int conversion_new(struct runtime *rt, const struct drbd_copy *copy, enum conver
                    struct conversion **ret, struct err *err);
 
 /* Copy files for about a second, while tasks may still write to the volume. Sets *@ret_percent to
- * the progress, which is 100 only if little is left for the last pass (base/tree/live_copy_caught_up.h). */
+ * the progress, which is 100 only if little is left for the last pass
+ * (base/tree/live_copy_caught_up.h). */
 int conversion_copy_ahead(struct conversion *conversion, int *ret_percent, struct err *err);
 
 /* Copy the remaining changes, and sync them to disk. Fails if a container could still write to the

@@ -6,8 +6,8 @@
 #include "base/fs/fileset.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/format/manifest_summary.h"
-#include "runtime/image/store_pushed_image.h"
 #include "runtime/image/image_upload.h"
+#include "runtime/image/store_pushed_image.h"
 
 #include <dirent.h>
 #include <errno.h>

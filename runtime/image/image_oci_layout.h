@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * image_oci_layout - save and load an image or a file set (image_fileset.h) as a directory in the OCI
- * image layout (image-layout.md in the OCI image specification).
+ * image_oci_layout - save and load an image or a file set (store_project_files.h) as a directory in
+ * the OCI image layout (image-layout.md in the OCI image specification).
  *
  * Unlike an archive (image_archive.c), the directory keeps the index of a multi-platform image, so
  * the image keeps its digest. Blocking; any thread.

@@ -5,8 +5,8 @@
 #include "base/delta/chunk_matching.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/peers.h"
-#include "runtime/image/store_project_files.h"
 #include "runtime/image/index/index.h"
+#include "runtime/image/store_project_files.h"
 
 #include <fcntl.h>
 

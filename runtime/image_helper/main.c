@@ -33,7 +33,8 @@
  * Inside a build's sandbox, which confines them (build_step_bundle.h):
  *
  *     wherry-image prepare-step|clean-step
- *     wherry-image select-files JSON                 as a step's command: build_step_select.h
+ *     wherry-image select-files JSON                 as a step's command:
+ * build_select_files_to_copy.h
  *
  * Those that speak with registries have their settings (settings.h) at descriptor 3.
  *
@@ -43,8 +44,8 @@
 #include "base/delta/gzip_tokens.h"
 #include "base/fs/file.h"
 #include "runtime/image/format/can_run_32_bit.h"
-#include "runtime/image_helper/build_step_bundle.h"
 #include "runtime/image_helper/build_select_files_to_copy.h"
+#include "runtime/image_helper/build_step_bundle.h"
 #include "runtime/image_helper/common/confine.h"
 #include "runtime/image_helper/common/report.h"
 #include "runtime/image_helper/common/stream.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * detect_incoming_requests - notice that a request reaches a container, without intercepting the request.
+ * detect_incoming_requests - notice that a request reaches a container, without intercepting the
+ * request.
  *
  * A watch is a packet socket (packet(7)) on each device of the container's network namespace, with
  * a filter that lets only packets of interest through. So the watch sees packets whichever way they

@@ -8,8 +8,8 @@
 #include "base/time/clock.h"
 #include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/restic/restic_cache.h"
-#include "runtime/restic/restic_snapshot_paths.h"
 #include "runtime/restic/restic_parent_snapshot.h"
+#include "runtime/restic/restic_snapshot_paths.h"
 
 #include <errno.h>
 #include <fcntl.h>

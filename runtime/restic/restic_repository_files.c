@@ -5,8 +5,8 @@
 #include "base/digest.h"
 #include "base/fs/file.h"
 #include "runtime/restic/restic_cache.h"
-#include "runtime/restic/restic_run.h"
 #include "runtime/restic/restic_repository_access.h"
+#include "runtime/restic/restic_run.h"
 
 #include <errno.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * kill_leftover_processes - kill what outlives a container's first process. The kernel does that only for process
- * 1 of a PID namespace.
+ * kill_leftover_processes - kill what outlives a container's first process. The kernel does that
+ * only for process 1 of a PID namespace.
  */
 #include "runtime/shim/shim.h"
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * shared_pid_namespace_init - process 1 of a PID namespace that several containers share (protocol.h).
+ * shared_pid_namespace_init - process 1 of a PID namespace that several containers share
+ * (protocol.h).
  *
  * Those containers see it, and with CAP_SYS_PTRACE they can follow its /proc links or take it over.
  * So it keeps nothing of the node: it starts again from a read-only mount in an empty root, and

@@ -11,8 +11,8 @@
  *     stream.c   output to log and ring           input.c    standard input
  *     clients.c  those who attach                 log.c, record.c  files
  *     route_access.c    waking a sleeper                 log_reopen.c  a log that the caller
- * rotates pid_holder.c  process 1 of a pod            leftovers.c   the end in a shared PID
- * namespace
+ * rotates shared_pid_namespace_init.c  process 1 of a pod            kill_leftover_processes.c the
+ * end in a shared PID namespace
  */
 #ifndef WHERRY_RUNTIME_SHIM_SHIM_H
 #define WHERRY_RUNTIME_SHIM_SHIM_H
@@ -143,11 +143,12 @@ int shim_check_main(char **argv);
 /* What is due by the clock. */
 void shim_exec_tick(struct shim *shim);
 
-/* --- pid_holder.c: SHIM_MODE_HOLD, and what it starts as SHIM_PAUSE_PATH. */
+/* --- shared_pid_namespace_init.c: SHIM_MODE_HOLD, and what it starts as SHIM_PAUSE_PATH. */
 int shim_hold_main(struct shim *shim, char **argv);
 int shim_pause_main(struct shim *shim);
 
-/* --- leftovers.c: kill what is in the cgroup of SHIM_FILE_CGROUP, and wait for that. */
+/* --- kill_leftover_processes.c: kill what is in the cgroup of SHIM_FILE_CGROUP, and wait for that.
+ */
 void shim_kill_leftovers(const struct shim *shim);
 
 /* --- loop.c: wait, and serve everybody. Never returns. */

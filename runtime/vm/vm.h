@@ -15,8 +15,8 @@
  * exits with its exit code. When the monitor exits, the kernel kills everything in the jail. The
  * "mux" (mux.h) carries all streams over one serial line. Only virtiofsd keeps capabilities, and
  * only those for file access. The "agent" is wherry-vm in the guest. Host and guest exchange
- * messages called "frames", such as VM_RUN and VM_EXEC (runtime/common/vm_agent_protocol.h). Every process
- * has one thread.
+ * messages called "frames", such as VM_RUN and VM_EXEC (runtime/common/vm_agent_protocol.h). Every
+ * process has one thread.
  */
 #ifndef WHERRY_RUNTIME_VM_VM_H
 #define WHERRY_RUNTIME_VM_VM_H

@@ -8,8 +8,8 @@
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/mounts/hung_mount_probe.h"
-#include "runtime/volume/volume.h"
 #include "runtime/volume/check_volumes_disk_mounted.h"
+#include "runtime/volume/volume.h"
 
 #include <pthread.h>
 

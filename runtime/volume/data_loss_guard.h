@@ -12,9 +12,9 @@
  *     another directory that contains data, such as a copy;
  *
  * but not on a missing one, another empty one, or the bare mount point of its unmounted disk. No
- * volume may be used while the disk that holds all volumes is missing (volumes_disk.h). The old
- * data that a move left behind may not be used either, if the cluster was restored from a backup
- * that predates the move.
+ * volume may be used while the disk that holds all volumes is missing
+ * (check_volumes_disk_mounted.h). The old data that a move left behind may not be used either, if
+ * the cluster was restored from a backup that predates the move.
  *
  *     storage_identity_check → (create what is missing) → storage_identity_note → start
  *

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * project_files_copy - this node's copies of the project files that a deploy uploads, which containers
- * mount.
+ * project_files_copy - this node's copies of the project files that a deploy uploads, which
+ * containers mount.
  *
  *     DATA_DIR/files/KEY.VERSION/data/       the files
- *                                stamp       which file set it has (files_sync.h)
+ *                                stamp       which file set it has (project_files_sync.h)
  *                                users/ID    one for each container that mounts the copy
  *                                writable    some container may have written to it
  *                                written/SET a program was seen to change this version

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * project_files_merge - update a folder from one file set to the next, keeping what containers wrote.
+ * project_files_merge - update a folder from one file set to the next, keeping what containers
+ * wrote.
  *
  * A "file set" is one version of the project files that a deploy uploads (base/fs/fileset.h), and
  * an "entry" is a file, folder or link in it. Only entries that differ between the two sets are

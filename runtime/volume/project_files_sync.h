@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * project_files_sync - keep a folder up to date with the file set (base/fs/fileset.h) that a deploy sent.
+ * project_files_sync - keep a folder up to date with the file set (base/fs/fileset.h) that a deploy
+ * sent.
  *
  * The "stamp" is a file outside the folder that records the last set that the folder received: one
  * line for the set's digest, one for its time, then the list of its files. The stamp is written
- * after each merge (files_merge.h), and the next merge starts from it, even if the old set has been
- * pruned. The list also includes the files that other Git checkouts of the project deployed
- * (files_checkout.h). The last set of each checkout is in checkouts/ beside the stamp. Blocking;
- * any thread.
+ * after each merge (project_files_merge.h), and the next merge starts from it, even if the old set
+ * has been pruned. The list also includes the files that other Git checkouts of the project
+ * deployed (project_files_to_keep.h). The last set of each checkout is in checkouts/ beside the
+ * stamp. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_PROJECT_FILES_SYNC_H
 #define WHERRY_RUNTIME_VOLUME_PROJECT_FILES_SYNC_H

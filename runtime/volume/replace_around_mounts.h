@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * replace_around_mounts - replace the contents (volume_exchange.h) of a directory that has other
- * file systems mounted in it.
+ * replace_around_mounts - replace the contents (replace_directory_contents.h) of a directory that
+ * has other file systems mounted in it.
  *
  * Files cannot be renamed across file systems, so all files are copied out, deleted, and the new
  * ones copied in. The function names call this an "overwrite". Each call may be repeated after a

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * replace_directory_contents - replace the contents of a directory, or one entry in it, and keep the old
- * files.
+ * replace_directory_contents - replace the contents of a directory, or one entry in it, and keep
+ * the old files.
  *
  * The directory itself stays, so it may be a mount point, belong to a user, or have a size limit.
  * The caller puts the new files in WORK/new, where WORK is a private directory, and the "exchange"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * thaw_if_daemon_dies - a process that thaws containers if the daemon dies while it has them frozen.
+ * thaw_if_daemon_dies - a process that thaws containers if the daemon dies while it has them
+ * frozen.
  *
  * Blocking; any thread.
  */

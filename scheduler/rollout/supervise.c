@@ -5,8 +5,8 @@
 
 #include "base/base.h"
 #include "base/text/shorten_message.h"
-#include "store/task/task_kept_stopped.h"
 #include "store/task/run_once.h"
+#include "store/task/task_kept_stopped.h"
 #include "store/task/task_outdated.h"
 #include "store/task/task_summary.h"
 

@@ -237,7 +237,8 @@ int volume_given_check(struct apply *apply, const struct deploy_volume *given, s
 void volume_deploy(struct apply *apply, const struct stack *stack,
                    const struct deploy_volume *given);
 
-/* --- apply_slot_volumes.c --------------------------------------------------------------------- */
+/* --- apply_replica_volumes.c ---------------------------------------------------------------------
+ */
 
 /* Give @task, a new one of @service on @node, the generation of its slot volumes. */
 void slot_data_place(struct apply *apply, const struct service *service, const struct node *node,
@@ -264,7 +265,8 @@ int contents_check(struct apply *apply, const struct spec *spec, const char *sta
 int contents_reseal(struct apply *apply, const struct content_key *keys, size_t n,
                     int64_t generation, struct err *err);
 
-/* --- content_rows.c ------------------------------------------------------------------------ */
+/* --- config_and_secret_rows.c
+ * ------------------------------------------------------------------------ */
 
 /* Configs and secrets whose rows are named from @first to @last, by id; without their data, and
  * what follows it in the record may be missing too. */

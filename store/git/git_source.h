@@ -234,7 +234,7 @@ struct change_git_end {
 
 /* Begin the removal of a preview that has expired. If the preview is already being removed, finish
  * the removal, or record @error if that is set. If @yields is set, the preview is only stopped, to
- * free quota (preview_yield.h). */
+ * free quota (stop_previews_for_quota.h). */
 struct change_git_preview {
     int64_t stack_id;
     int64_t expected_index;

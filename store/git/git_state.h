@@ -38,8 +38,8 @@ enum git_presence git_stack_presence(struct store *store, const struct git_stack
 char *git_stack_rollback(struct store *store, const struct git_stack *row);
 
 /* Return why the stack of @row does not run the commit that was deployed to it, as a new message:
- * it was rolled back, or it is a preview that was stopped to free quota (preview_yield.h).
- * Otherwise return NULL. */
+ * it was rolled back, or it is a preview that was stopped to free quota
+ * (stop_previews_for_quota.h). Otherwise return NULL. */
 char *git_stack_setback(struct store *store, const struct git_stack *row);
 
 /* True if a deploy from git looks up the image tag of @spec in its registry again. If @latest is

@@ -7,7 +7,8 @@
  *
  * An item is one thing that is backed up, and a target is a repository that it is backed up to
  * (offsite.h). A slot volume is a volume of a single replica. Its name ends in a generation number,
- * which changes when the volume moves or is replaced by an empty one (store/storage/replica_volume_location.h).
+ * which changes when the volume moves or is replaced by an empty one
+ * (store/storage/replica_volume_location.h).
  */
 #ifndef WHERRY_STORE_OFFSITE_OFFSITE_ITEMS_H
 #define WHERRY_STORE_OFFSITE_OFFSITE_ITEMS_H
@@ -32,7 +33,7 @@ struct offsite_item {
      * the user has not dismissed the loss. */
     char *lost_node;
     /* @node_id has the same name as the node that had the data, but may be another machine
-     * (dataset.h). */
+     * (locate_task_data.h). */
     bool is_on_namesake;
     char **writers; /* the services that can write to the item, such as "shop.db" */
     size_t writers_n;

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/list.h"
-#include "store/offsite/offsite_items.h"
 #include "store/offsite/offsite_host_paths.h"
+#include "store/offsite/offsite_items.h"
 #include "store/storage/locate_task_data.h"
 #include "store/storage/storage.h"
 #include "store/store.h"

@@ -32,7 +32,7 @@ void quota_cover_get(struct store *store, const char *stack, struct quota_cover 
 char *quota_stack_of(struct store *store, const char *stack);
 
 /* Return true if the usage of previews is ignored when @stack asks for more, because previews are
- * stopped to make room for it (preview_yield.h). */
+ * stopped to make room for it (stop_previews_for_quota.h). */
 bool quota_overlooks_previews(struct store *store, const char *stack);
 
 /* Return true if @stack is in the list of stacks of @quota. @stack must be a result of

@@ -15,7 +15,7 @@
 enum {
     QUOTA_LEVEL = 10, /* the cluster feature level that quotas require */
     /* The feature level from which cluster-wide resources are limited (cluster_resource_limits.h),
-     * and git previews are stopped to make room (preview_yield.h). */
+     * and git previews are stopped to make room (stop_previews_for_quota.h). */
     QUOTA_SHARES_LEVEL = 11,
     QUOTAS_MAX = 2000,
     QUOTA_UNLIMITED = -1, /* in a change: remove this limit */

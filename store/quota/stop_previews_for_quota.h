@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stop_previews_for_quota - decide when a git preview has to stop ("yield"), so that production can use all
- * of its quota.
+ * stop_previews_for_quota - decide when a git preview has to stop ("yield"), so that production can
+ * use all of its quota.
  *
  * A preview is a temporary copy of a stack that is deployed from git, and shares the quota of that
  * (production) stack. Production may grow regardless of what its previews reserve (quota_scope.h).

@@ -30,8 +30,8 @@
  *     first waits for the leader to promote the second copy, if that copy is still current. The
  *     writes since the last stamp are at risk only if that is not possible.
  *
- * node/storage/copies/choose_next_copy_step.h implements the nodes' side, and tests/sim/volumes_test.c checks
- * each rule. Pure functions; any thread.
+ * node/storage/copies/choose_next_copy_step.h implements the nodes' side, and
+ * tests/sim/volumes_test.c checks each rule. Pure functions; any thread.
  *
  * Words such as ALONE and PROMOTE are the operations of enum copy_operation (replication_state.h).
  * A volume's home is the node of its primary copy. A conversion turns an ordinary volume into one

@@ -51,7 +51,7 @@ struct dataset_copy {
     /* If @node is NULL, this is the node that has since joined under the same name, if any. It may
      * be a new machine, or the old machine after a restore of the cluster. Only its disk can tell
      * which. So a task is placed there, but the node does not start the task until the data is
-     * there (held_data_record.h). The namesake then becomes @node. */
+     * there (storage_had_data.h). The namesake then becomes @node. */
     const struct node *namesake;
     const char *node_name;
     bool is_current;   /* false: the copy is out of date, or a task has started without it */
@@ -145,9 +145,9 @@ const struct volume *data_index_volume(const struct data_index *index, const cha
 const struct slot_data *data_index_slot(const struct data_index *index, const char *name);
 
 /* Find the slot that currently has the volume that a user calls @name, and return its row or NULL.
- * @name may be given with or without its generation suffix (slot_data.h). If the suffix is left out
- * for a global service, the volume on the node named @asked is meant. On success, *@ret_name is the
- * volume's full name on its node, which the caller frees. */
+ * @name may be given with or without its generation suffix (replica_volume_location.h). If the
+ * suffix is left out for a global service, the volume on the node named @asked is meant. On
+ * success, *@ret_name is the volume's full name on its node, which the caller frees. */
 const struct slot_data *data_index_slot_volume(const struct data_index *index, const char *name,
                                                const char *asked, char **ret_name);
 

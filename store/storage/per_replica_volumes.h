@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * per_replica_volumes - tell the per-replica volumes of a stateful service (stateful.h) from the other
- * volumes of a slot (slot_data.h).
+ * per_replica_volumes - tell the per-replica volumes of a stateful service (stateful.h) from the
+ * other volumes of a slot (replica_volume_location.h).
  *
  * A slot is one replica's position in a service; it stays when its task is replaced. A slot has two
  * kinds of volumes: the named per-replica volumes, like the volumeClaimTemplates of a StatefulSet,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * replica_volume_location - record which node holds the "slot volumes" of each replica: its anonymous volumes,
- * the VOLUMEs of its image, and its per-replica volumes (per_replica.h).
+ * replica_volume_location - record which node holds the "slot volumes" of each replica: its
+ * anonymous volumes, the VOLUMEs of its image, and its per-replica volumes (per_replica_volumes.h).
  *
  * A slot is one replica's position in a service; it stays when its task is replaced. Each slot with
  * such volumes has one row, a struct slot_data. A generation is one set of the slot's volumes, and

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_kept_stopped - recognize a task that its node keeps stopped for a backup, a restore or a shutdown.
- * Such a task has not failed.
+ * task_kept_stopped - recognize a task that its node keeps stopped for a backup, a restore or a
+ * shutdown. Such a task has not failed.
  */
 #ifndef WHERRY_STORE_TASK_TASK_KEPT_STOPPED_H
 #define WHERRY_STORE_TASK_TASK_KEPT_STOPPED_H

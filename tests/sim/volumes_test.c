@@ -4,9 +4,10 @@
  * goes back to a snapshot and a copy that does not mount: no acknowledged write is lost.
  *
  * Real are the row's rules (store/replication/replication.h) and the nodes' steps
- * (node/storage/copies/choose_next_copy_step.h). DRBD is a model. Raft is one row that takes changes in any
- * order and after any delay, and that nodes see late. The leader is an adversary that asks for any
- * handover at any time. Each precaution is also taken out once, which must lose a write.
+ * (node/storage/copies/choose_next_copy_step.h). DRBD is a model. Raft is one row that takes
+ * changes in any order and after any delay, and that nodes see late. The leader is an adversary
+ * that asks for any handover at any time. Each precaution is also taken out once, which must lose a
+ * write.
  */
 #include "drbd_model.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* configs: and secrets:, of the top level and of services. */
 #include "cli/compose/compose_files.h"
-#include "cli/compose/compose_sops.h"
 #include "cli/compose/compose_in_memory.h"
+#include "cli/compose/compose_sops.h"
 #include "cli/compose/keys/compose_container.h"
 #include "cli/compose/keys/compose_secret_env.h"
 

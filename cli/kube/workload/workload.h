@@ -125,8 +125,9 @@ int64_t workload_quantity(struct kube *k, const struct yaml *node);
 
 /* --- the workload ---------------------------------------------------------------------------- */
 
-/* controllers.c: controller_read_count() sets w->pod->replicas before pod_translate(). After that,
- * controller_translate() writes how the pods run and are replaced into the Compose service. */
+/* replicas_and_updates.c: controller_read_count() sets w->pod->replicas before pod_translate().
+ * After that, controller_translate() writes how the pods run and are replaced into the Compose
+ * service. */
 void controller_read_count(struct workload *w);
 void controller_translate(struct workload *w);
 

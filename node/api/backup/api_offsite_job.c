@@ -13,8 +13,8 @@
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/monitor/status/offsite_report.h"
-#include "store/offsite/offsite_items.h"
 #include "store/offsite/offsite_host_paths.h"
+#include "store/offsite/offsite_items.h"
 #include "store/offsite/offsite_restore_tests.h"
 #include "store/offsite/storage_not_backed_up.h"
 

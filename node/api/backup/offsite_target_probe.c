@@ -13,8 +13,8 @@
 #include "node/common/daemon.h"
 #include "runtime/restic/restic_repository_files.h"
 #include "runtime/volume/volume.h"
-#include "store/offsite/offsite_items.h"
 #include "store/offsite/offsite_host_paths.h"
+#include "store/offsite/offsite_items.h"
 #include "store/storage/storage.h"
 
 #include <sys/stat.h>

@@ -194,7 +194,8 @@ static bool poll_own_removal(void *arg, bool last)
 static void on_own_removal(void *arg, const struct change_result *result)
 {
     enum {
-        LEARN_MS = 10000 /* a member that is cut off asks whether it still is one (expelled.h) */
+        LEARN_MS =
+            10000 /* a member that is cut off asks whether it still is one (detect_own_removal.h) */
     };
     struct own_removal removal = {.call = arg, .result = {.err = result->err}};
     waiters_add(removal.call->daemon->waiters, LEARN_MS, poll_own_removal,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * network_encryption_check - checks that the nodes support an encryption setting, and then proposes the
- * change. Loop thread.
+ * network_encryption_check - checks that the nodes support an encryption setting, and then proposes
+ * the change. Loop thread.
  */
 #ifndef WHERRY_NODE_API_CLUSTER_NETWORK_ENCRYPTION_CHECK_H
 #define WHERRY_NODE_API_CLUSTER_NETWORK_ENCRYPTION_CHECK_H

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * reconnect_removed_networks - before a container starts, connect it to the networks that were removed
- * while it was stopped (node/frontend/docker/container/disconnect_removed_network.h). Loop thread.
+ * reconnect_removed_networks - before a container starts, connect it to the networks that were
+ * removed while it was stopped (node/frontend/docker/container/disconnect_removed_network.h). Loop
+ * thread.
  */
 #ifndef WHERRY_NODE_API_CONTAINER_RECONNECT_REMOVED_NETWORKS_H
 #define WHERRY_NODE_API_CONTAINER_RECONNECT_REMOVED_NETWORKS_H

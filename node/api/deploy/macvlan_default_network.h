@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * macvlan_default_network - a service that is only in macvlan networks also joins its stack's default
- * network, which it needs for DNS, published ports and probes.
+ * macvlan_default_network - a service that is only in macvlan networks also joins its stack's
+ * default network, which it needs for DNS, published ports and probes.
  *
  * The Compose reader adds the default network if the file itself declares the macvlan networks. It
  * cannot do so for external networks, because only a node knows their driver. Loop thread.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * network_check_advice - turns the measurements of a network check between two nodes into a verdict and
- * advice for the operator. Pure.
+ * network_check_advice - turns the measurements of a network check between two nodes into a verdict
+ * and advice for the operator. Pure.
  */
 #ifndef WHERRY_NODE_API_NETWORK_NETWORK_CHECK_ADVICE_H
 #define WHERRY_NODE_API_NETWORK_NETWORK_CHECK_ADVICE_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* slot.list and slot.act: the slot volumes of services (store/storage/replica_volume_location.h). */
+/* slot.list and slot.act: the slot volumes of services (store/storage/replica_volume_location.h).
+ */
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/api/api.h"

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * replica_volume_owners - finds the owner of a slot volume (store/storage/replica_volume_location.h) on this node, for
- * volume.list, volume.remove and volume.prune.
+ * replica_volume_owners - finds the owner of a slot volume
+ * (store/storage/replica_volume_location.h) on this node, for volume.list, volume.remove and
+ * volume.prune.
  *
  * Call slot_volumes_read() on the loop thread. Its result may then be used on any thread.
  *

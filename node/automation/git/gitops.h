@@ -7,8 +7,8 @@
  *
  * The loop is level-triggered: each step compares the cluster state (store/git/git_source.h) with
  * the child processes that run on this node, so a new leader simply carries on. The child processes
- * do everything that reads a repository (cli/git/poll_and_deploy_job.c). Without sources there is no timer, and
- * a poll that finds nothing new proposes nothing. Loop thread.
+ * do everything that reads a repository (cli/git/poll_and_deploy_job.c). Without sources there is
+ * no timer, and a poll that finds nothing new proposes nothing. Loop thread.
  */
 #ifndef WHERRY_NODE_AUTOMATION_GIT_GITOPS_H
 #define WHERRY_NODE_AUTOMATION_GIT_GITOPS_H

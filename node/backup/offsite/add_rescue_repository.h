@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * add_rescue_repository - adds a "rescue target": a second repository that receives new backups when the
- * repository of a backup target is damaged.
+ * add_rescue_repository - adds a "rescue target": a second repository that receives new backups
+ * when the repository of a backup target is damaged.
  *
  * restic never uploads data that its index lists, not even with --force. So until a person has
  * repaired a repository, a new backup there needs the same damaged data as the old ones. A new
  * repository does not depend on that data. The rescue target is an ordinary target with the same
  * credentials, recovery key and settings, and stays until a user removes it.
  *
- * @claim is always the running test restore that found the damage (job_claim.h).
+ * @claim is always the running test restore that found the damage (run_claimed_jobs.h).
  *
  *     rescue_is_possible()   loop thread
  *     rescue_create()        from a claim_work_cb

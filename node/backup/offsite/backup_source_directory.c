@@ -11,8 +11,8 @@
 #include "runtime/volume/volume.h"
 #include "store/offsite/offsite_host_paths.h"
 #include "store/replication/replication.h"
-#include "store/storage/storage_had_data.h"
 #include "store/storage/storage.h"
+#include "store/storage/storage_had_data.h"
 
 int item_source_read(struct daemon *d, const struct offsite_item *item,
                      const struct offsite_run *good, struct item_source *ret, struct err *err)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The claim (job_claim.h) that tests the backup of a database
+ * The claim (run_claimed_jobs.h) that tests the backup of a database
  * (store/offsite/offsite_restore_tests.h). It restores each SQLite file of the last backup and
  * checks it, and loads the dump into a scratch container the way that a restore would.
  *
@@ -14,9 +14,9 @@
 #include "base/time/clock.h"
 #include "node/backup/offsite/database_dump.h"
 #include "node/backup/offsite/dump_load.h"
-#include "node/backup/offsite/run_claimed_jobs.h"
 #include "node/backup/offsite/find_and_copy_databases.h"
 #include "node/backup/offsite/find_task_for_dump.h"
+#include "node/backup/offsite/run_claimed_jobs.h"
 #include "node/common/daemon.h"
 #include "node/task/agent/agent.h"
 #include "node/task/health/port_check.h"

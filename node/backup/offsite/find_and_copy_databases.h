@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * find_and_copy_databases - finds the databases among a volume's files during a backup, makes consistent
- * copies of SQLite databases, and warns about databases that changed while they were read.
+ * find_and_copy_databases - finds the databases among a volume's files during a backup, makes
+ * consistent copies of SQLite databases, and warns about databases that changed while they were
+ * read.
  *
  *     saved_databases_prepare()   before the upload
  *     saved_databases_report()    after it

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The claim (job_claim.h) that prunes old backups. It forgets and deletes nothing unless the
+ * The claim (run_claimed_jobs.h) that prunes old backups. It forgets and deletes nothing unless the
  * repository has just passed a check: the backups that the retention drops may be the only intact
  * ones.
  *

@@ -10,11 +10,11 @@
  *
  * At both transitions, everything is backed up again. While the repository is damaged, no prune
  * runs, and the drill is repeated on one node after another. The second drill that fails adds a
- * second repository for new backups (rescue_target.h). A drill has the "same depth" if it reads the
- * data in which the damage was found.
+ * second repository for new backups (add_rescue_repository.h). A drill has the "same depth" if it
+ * reads the data in which the damage was found.
  *
- * A "claim" is the group of backup jobs that this node is running (job_claim.h). The "ledger" of a
- * target is the state's list of the snapshots that its repository should have.
+ * A "claim" is the group of backup jobs that this node is running (run_claimed_jobs.h). The
+ * "ledger" of a target is the state's list of the snapshots that its repository should have.
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_REPOSITORY_DAMAGE_H
 #define WHERRY_NODE_BACKUP_OFFSITE_REPOSITORY_DAMAGE_H

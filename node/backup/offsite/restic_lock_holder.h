@@ -4,7 +4,8 @@
  * uses it to tell whether a lock is stale.
  *
  * A "run" is one execution of a backup job. Before a node starts it, the node "claims" (reserves)
- * the job in the cluster's state (job_claim.h). The holder names the cluster, the node and the run.
+ * the job in the cluster's state (run_claimed_jobs.h). The holder names the cluster, the node and
+ * the run.
  *
  * Work without a claim, such as a restore, has run index 0, so its locks stay until its node is
  * removed or they are 30 minutes old.

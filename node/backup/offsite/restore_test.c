@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The claim (job_claim.h) that runs a drill, which is a test of a target's backups. It checks that
- * no backup is missing, reads a part of the repository's data, and restores one volume. The part
- * and the volume are different each time. Only a drill that passes ends the damage of a target
- * (repository_damage.h).
+ * The claim (run_claimed_jobs.h) that runs a drill, which is a test of a target's backups. It
+ * checks that no backup is missing, reads a part of the repository's data, and restores one volume.
+ * The part and the volume are different each time. Only a drill that passes ends the damage of a
+ * target (repository_damage.h).
  */
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/reason.h"
-#include "node/backup/offsite/repository_damage.h"
 #include "node/backup/offsite/add_rescue_repository.h"
+#include "node/backup/offsite/repository_damage.h"
 #include "node/common/daemon.h"
 #include "runtime/volume/backup_staging.h"
 

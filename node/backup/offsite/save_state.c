@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The claim (job_claim.h) that backs up the cluster's state. It first saves the images that the
- * state needs and the repository lacks, so the repository is the only record of which images are
- * saved.
+ * The claim (run_claimed_jobs.h) that backs up the cluster's state. It first saves the images that
+ * the state needs and the repository lacks, so the repository is the only record of which images
+ * are saved.
  */
 #include "base/base.h"
 #include "base/fs/file.h"

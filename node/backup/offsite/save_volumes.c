@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The claim (job_claim.h) that backs up one changed file, or volumes that the same services write
- * to.
+ * The claim (run_claimed_jobs.h) that backs up one changed file, or volumes that the same services
+ * write to.
  *
  *     inspect() ──► DUMPS ──► HOLD ──► UPLOADS
  *                   dump()    hold()   upload()
@@ -12,8 +12,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "node/backup/offsite/volume_backup_steps.h"
 #include "node/backup/offsite/find_task_for_dump.h"
+#include "node/backup/offsite/volume_backup_steps.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"

@@ -6,11 +6,12 @@
  * Each volume is backed up by the first of these methods that applies: take a reflink snapshot, run
  * the service's dump command, stop the services that write to the volume, or read the files while
  * they are in use. With the last method, SQLite databases are replaced by consistent copies
- * (saved_databases.h).
+ * (find_and_copy_databases.h).
  *
- * A "claim" (job_claim.h) is a group of backup jobs that this node has taken on, and a "capture" is
- * the state of one of them. Call capture_wake() and capture_inspect() first. capture_dump() and
- * capture_copy() follow as the methods require, then capture_upload() and capture_release().
+ * A "claim" (run_claimed_jobs.h) is a group of backup jobs that this node has taken on, and a
+ * "capture" is the state of one of them. Call capture_wake() and capture_inspect() first.
+ * capture_dump() and capture_copy() follow as the methods require, then capture_upload() and
+ * capture_release().
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_VOLUME_BACKUP_STEPS_H
 #define WHERRY_NODE_BACKUP_OFFSITE_VOLUME_BACKUP_STEPS_H

@@ -2,9 +2,9 @@
 #include "node/backup/restore/plan_stack_data_restores.h"
 
 #include "base/base.h"
+#include "store/offsite/offsite_host_paths.h"
 #include "store/offsite/offsite_images.h"
 #include "store/offsite/offsite_items.h"
-#include "store/offsite/offsite_host_paths.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/storage/changed_project_file.h"
 #include "store/storage/locate_task_data.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * plan_stack_data_restores - plans the restores of a stack's images, volumes and changed project files,
- * when the stack is deployed from a backup (stack_from_backup.h). Loop thread.
+ * plan_stack_data_restores - plans the restores of a stack's images, volumes and changed project
+ * files, when the stack is deployed from a backup (stack_from_backup.h). Loop thread.
  */
 #ifndef WHERRY_NODE_BACKUP_RESTORE_PLAN_STACK_DATA_RESTORES_H
 #define WHERRY_NODE_BACKUP_RESTORE_PLAN_STACK_DATA_RESTORES_H

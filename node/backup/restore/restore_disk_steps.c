@@ -14,10 +14,10 @@
 #include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/volume/container_dir_to_volume.h"
 #include "runtime/volume/data_loss_guard.h"
-#include "runtime/volume/project_files_sync.h"
 #include "runtime/volume/old_data.h"
-#include "runtime/volume/volume.h"
+#include "runtime/volume/project_files_sync.h"
 #include "runtime/volume/replace_directory_contents.h"
+#include "runtime/volume/volume.h"
 #include "runtime/volume/volume_replace.h"
 #include "store/offsite/offsite_host_paths.h"
 #include "store/offsite/offsite_restores.h"
@@ -451,7 +451,8 @@ static int open_volume(const struct restore_work *work, char **ret_dir, struct e
         dir = steal(&key);
         if (mount_probe(dir, err) < 0 || (!file_exists(dir) && file_mkdirs(dir, 0755, err) < 0))
             return err->code;
-        /* As in files_sync.h: a container that mounts a directory around it may have made a link.
+        /* As in project_files_sync.h: a container that mounts a directory around it may have made a
+         * link.
          */
         cleanup_free char *real = realpath(dir, NULL);
         if ((*str_or_empty(v->folder) || v->id == 0) && !str_equal(real, dir))

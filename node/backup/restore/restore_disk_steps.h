@@ -7,7 +7,7 @@
  * Each restore has a work directory, DATA_DIR/volumes/.restores/NAME. NAME is also the name of the
  * volume in which the old files are kept afterwards. The directory contains:
  *
- *     new/, old/   the fetched files and the replaced files (volume_exchange.h)
+ *     new/, old/   the fetched files and the replaced files (replace_directory_contents.h)
  *     dump         the database dump
  *     settings/    the database's configuration files (keep_database_config.h)
  *     pristine/    a copy of new/, if the dump is loaded on top of the restored files

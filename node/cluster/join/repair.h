@@ -45,7 +45,7 @@ void repair_answer(struct daemon *d, struct bus_stranger *stranger, const struct
 /* A member that waits for a new log asks at once. False: this one does not. */
 bool repair_again(struct daemon *d);
 
-/* --- repair_manual.c
+/* --- discard_raft_log_on_request.c
  * ------------------------------------------------------------------------------
  */
 

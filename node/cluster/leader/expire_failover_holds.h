@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * expire_failover_holds - ends expired node holds. A node is "held" while it is restarted on purpose, so
- * that its data does not fail over. The leader ends the hold at node.hold_until_ms, so that nothing
- * depends on the client that asked for it. Loop thread.
+ * expire_failover_holds - ends expired node holds. A node is "held" while it is restarted on
+ * purpose, so that its data does not fail over. The leader ends the hold at node.hold_until_ms, so
+ * that nothing depends on the client that asked for it. Loop thread.
  */
 #ifndef WHERRY_NODE_CLUSTER_LEADER_EXPIRE_FAILOVER_HOLDS_H
 #define WHERRY_NODE_CLUSTER_LEADER_EXPIRE_FAILOVER_HOLDS_H

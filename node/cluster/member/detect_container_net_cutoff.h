@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * detect_container_net_cutoff - decides on the leader whether a node that is up is cut off from container traffic.
+ * detect_container_net_cutoff - decides on the leader whether a node that is up is cut off from
+ * container traffic.
  *
  * Each heartbeat lists the nodes that do not answer its sender's pings. A node is unreachable when
  * no other node reaches it, while two others reach each other. So no node is marked as unreachable

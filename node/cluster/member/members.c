@@ -385,7 +385,7 @@ static size_t add_leaving(struct members *m, struct node **nodes, size_t n)
 }
 
 /* Give the bus @nodes, which are taken over: those that are gone are cut off at once, and learn of
- * it by asking (expelled.h). */
+ * it by asking (detect_own_removal.h). */
 static void set_peers(struct members *m, struct node *nodes, size_t n)
 {
     int64_t now = clock_boot_ms();

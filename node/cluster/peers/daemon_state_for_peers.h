@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_state_for_peers - the daemon's state for calling other nodes: forwarding, their addresses, and the
- * read barrier.
+ * daemon_state_for_peers - the daemon's state for calling other nodes: forwarding, their addresses,
+ * and the read barrier.
  */
 #ifndef WHERRY_NODE_CLUSTER_PEERS_DAEMON_STATE_FOR_PEERS_H
 #define WHERRY_NODE_CLUSTER_PEERS_DAEMON_STATE_FOR_PEERS_H

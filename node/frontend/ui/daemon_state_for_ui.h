@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_state_for_ui - what the daemon keeps for the web UI. Each pointer is NULL until it is first used.
+ * daemon_state_for_ui - what the daemon keeps for the web UI. Each pointer is NULL until it is
+ * first used.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_DAEMON_STATE_FOR_UI_H
 #define WHERRY_NODE_FRONTEND_UI_DAEMON_STATE_FOR_UI_H

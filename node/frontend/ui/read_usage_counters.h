@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * read_usage_counters - reads the kernel's CPU, memory, network and disk counters for this machine and
- * its tasks.
+ * read_usage_counters - reads the kernel's CPU, memory, network and disk counters for this machine
+ * and its tasks.
  */
 #ifndef WHERRY_NODE_FRONTEND_UI_READ_USAGE_COUNTERS_H
 #define WHERRY_NODE_FRONTEND_UI_READ_USAGE_COUNTERS_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * daemon_state_for_images - the daemon's state for exchanging images with other nodes. A witness (a node that
- * only votes and runs no containers) does not have this state.
+ * daemon_state_for_images - the daemon's state for exchanging images with other nodes. A witness (a
+ * node that only votes and runs no containers) does not have this state.
  */
 #ifndef WHERRY_NODE_IMAGE_LOCAL_DAEMON_STATE_FOR_IMAGES_H
 #define WHERRY_NODE_IMAGE_LOCAL_DAEMON_STATE_FOR_IMAGES_H

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "cluster/api/api_project_files.h"
-#include "node/common/daemon.h"
 #include "node/common/copy_deploy_files_to_volume.h"
+#include "node/common/daemon.h"
 #include "runtime/image/store_project_files.h"
 
 static void add_digest(struct fileset_sync *care, const char *digest)

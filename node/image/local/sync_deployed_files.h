@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sync_deployed_files - fetches and keeps the file sets (base/fs/fileset.h) that this node must have.
+ * sync_deployed_files - fetches and keeps the file sets (base/fs/fileset.h) that this node must
+ * have.
  *
  * A file set is a tree of files that a deploy has sent, identified by a digest. The first
  * FILES_KEEPERS nodes that are up fetch every set that a service, an earlier revision or a volume

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The API methods for pushing images. Those for blobs are in receive_blob.c, and the one for the
- * manifest is in commit_manifest.c. */
+ * manifest is in store_pushed_manifest.c. */
 #include "node/image/registry/push.h"
 
 #include "base/base.h"
@@ -14,8 +14,8 @@
 #include "node/image/local/blobs.h"
 #include "node/image/local/daemon_state_for_images.h"
 #include "node/image/registry/blob_holders.h"
-#include "runtime/image/store_pushed_image.h"
 #include "runtime/image/image_pushed_catalog.h"
+#include "runtime/image/store_pushed_image.h"
 #include "store/level.h"
 
 enum {

@@ -13,8 +13,8 @@
 #include "node/image/local/sync_deployed_files.h"
 #include "node/image/registry/blob_holders.h"
 #include "node/image/registry/push.h"
-#include "runtime/image/store_pushed_image.h"
 #include "runtime/image/image_pushed_catalog.h"
+#include "runtime/image/store_pushed_image.h"
 #include "store/offsite/restored_cluster.h"
 #include "store/spec/pre_start.h"
 

@@ -23,8 +23,8 @@
 #include "node/image/local/blob_wants.h"
 #include "node/image/registry/blob_holders.h"
 #include "runtime/image/format/manifest_summary.h"
-#include "runtime/image/store_pushed_image.h"
 #include "runtime/image/image_upload.h"
+#include "runtime/image/store_pushed_image.h"
 
 struct commit {
     struct api_call *call;

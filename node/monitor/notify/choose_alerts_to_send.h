@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * choose_alerts_to_send - decides which findings (problems that `wherry status` shows) must be sent to a notifier,
- * such as a webhook or a mail address.
+ * choose_alerts_to_send - decides which findings (problems that `wherry status` shows) must be sent
+ * to a notifier, such as a webhook or a mail address.
  *
  * A finding is reported once it has lasted for rules.after_ms, and is resolved once it has been
  * gone for as long. Shorter gaps do not count, so a task that keeps crashing causes one message.

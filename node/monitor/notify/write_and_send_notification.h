@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * write_and_send_notification - writes the text of a notice (an alert message), and sends it in the format that
- * each kind of notifier (webhook, chat service or mail) expects.
+ * write_and_send_notification - writes the text of a notice (an alert message), and sends it in the
+ * format that each kind of notifier (webhook, chat service or mail) expects.
  *
  * A notice may quote a container's output. Such output is treated as plain text, so it cannot add a
  * header, mention people or hide a link. Any thread.

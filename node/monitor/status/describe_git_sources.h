@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * describe_git_sources - describes git sources (repositories from which stacks are deployed) for users.
- * Reads the store; loop thread.
+ * describe_git_sources - describes git sources (repositories from which stacks are deployed) for
+ * users. Reads the store; loop thread.
  */
 #ifndef WHERRY_NODE_MONITOR_STATUS_DESCRIBE_GIT_SOURCES_H
 #define WHERRY_NODE_MONITOR_STATUS_DESCRIBE_GIT_SOURCES_H

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "node/monitor/status/diagnose.h"
 #include "node/monitor/status/describe_git_sources.h"
+#include "node/monitor/status/diagnose.h"
 #include "node/security/auth/rights.h"
 #include "store/git/git_state.h"
 #include "store/git/undone_release.h"

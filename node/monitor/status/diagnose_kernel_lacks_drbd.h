@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * diagnose_kernel_lacks_drbd - reports in `wherry status` if a node would lose the drbd module, which
- * replicated volumes need, by booting its newest kernel.
+ * diagnose_kernel_lacks_drbd - reports in `wherry status` if a node would lose the drbd module,
+ * which replicated volumes need, by booting its newest kernel.
  *
  * The check only reads one symbolic link and looks up two paths. Any thread.
  */

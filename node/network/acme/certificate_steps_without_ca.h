@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * certificate_steps_without_ca - the steps of the leader's work on one certificate that need no CA. Loop
- * thread.
+ * certificate_steps_without_ca - the steps of the leader's work on one certificate that need no CA.
+ * Loop thread.
  *
  * A "chore" is the next thing that a certificate needs (enum chore in wanted_certs.h), such as
  * being signed by the cluster's own CA or copied from a secret. A struct order (order.h) holds the
  * data for any chore, not only for an ACME order. The "site keys" encrypt the certificates' private
- * keys and log in to the CA (site_key.h). Call cert_work_prepare(), then cert_work_run(), and at
- * last cert_work_release().
+ * keys and log in to the CA (site_encryption_key.h). Call cert_work_prepare(), then
+ * cert_work_run(), and at last cert_work_release().
  */
 #ifndef WHERRY_NODE_NETWORK_ACME_CERTIFICATE_STEPS_WITHOUT_CA_H
 #define WHERRY_NODE_NETWORK_ACME_CERTIFICATE_STEPS_WITHOUT_CA_H

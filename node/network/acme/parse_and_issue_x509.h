@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * parse_and_issue_x509 - X.509 certificates for web sites (RFC 5280). Validates certificates from a user or a
- * CA, and issues certificates with the "site CA", which is the cluster's own CA for web sites.
+ * parse_and_issue_x509 - X.509 certificates for web sites (RFC 5280). Validates certificates from a
+ * user or a CA, and issues certificates with the "site CA", which is the cluster's own CA for web
+ * sites.
  *
  * Text is PEM, and the caller frees what is returned. Any thread.
  */

@@ -58,7 +58,8 @@ int sites_read_secret(struct daemon *d, const struct content *secret, const char
  * NULL. Borrowed. */
 const char *sites_zone_problem(const struct daemon *d);
 
-/* --- sites_status.c --------------------------------------------------------------------------- */
+/* --- certificate_status.c
+ * --------------------------------------------------------------------------- */
 
 /* Return a short status of the certificate for @host, such as "until 2027-03-01" or what is
  * missing. The caller frees it. */

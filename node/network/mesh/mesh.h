@@ -3,7 +3,7 @@
  * mesh - this node's WireGuard tunnels to the other nodes.
  *
  *     address book ─┐                      ┌─► the device (runtime/net/wireguard)
- *     the setting ──┼─► routing ─► pair ───┼─► identity/mesh (mesh_file.h)
+ *     the setting ──┼─► routing ─► pair ───┼─► identity/mesh (mesh_state_file.h)
  *     handshakes ───┤                      ├─► netsync, which moves the VXLAN traffic
  *     peers' reports┘                      └─► reports to the peers
  *

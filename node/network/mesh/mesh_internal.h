@@ -6,7 +6,7 @@
  * connection through a tunnel, which proves that packets cross it both ways. A "pair" is this node
  * and one peer (peer_encryption_state.h). The "bus" is the control connection between nodes, and
  * the "book" is the list of their signed addresses. The "device" is the WireGuard interface, which
- * a background "job" configures and reads. The "file" is described in mesh_file.h. A peer is
+ * a background "job" configures and reads. The "file" is described in mesh_state_file.h. A peer is
  * "listed" if it should be configured on the device. A "step" is one round in which the mesh makes
  * all its decisions again. A "witness" is a node that only votes. Times are on the boot clock.
  */

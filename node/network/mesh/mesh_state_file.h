@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * mesh_state_file - the file identity/mesh in the data directory, which holds this node's WireGuard key
- * and says to which peers traffic is encrypted.
+ * mesh_state_file - the file identity/mesh in the data directory, which holds this node's WireGuard
+ * key and says to which peers traffic is encrypted.
  *
  * This is a local file because encrypted traffic must stay encrypted from the first packet after a
  * reboot, when the node's copy of the cluster's state is old or missing. The format is:

@@ -3,8 +3,8 @@
  * peer_path - what this node knows about the network path to each other node, and how it chooses
  * WireGuard endpoints and relays from that.
  *
- *     path_nat.c       which pairs have no direct IPv4 path, and how their bus connects
- *     path_endpoint.c  where a peer's WireGuard packets go
+ *     detect_nat_between_peers.c       which pairs have no direct IPv4 path, and how their bus
+ * connects choose_peer_endpoint.c  where a peer's WireGuard packets go
  *
  * WireGuard follows a peer to wherever its last valid packet came from. So an endpoint is set only
  * while nothing arrives, or to leave a relay:
@@ -140,7 +140,7 @@ struct paths {
 /* Return the path to node @id, or NULL if there is none. */
 struct path *paths_find(const struct paths *paths, int64_t id);
 
-/* --- path_nat.c --- */
+/* --- detect_nat_between_peers.c --- */
 
 /* Record that the bus connection to the peer is now of the kind @bus. With PATH_BUS_OUTSIDE,
  * @source is the address that the connection comes from. */
@@ -185,7 +185,7 @@ bool paths_describe(const struct paths *paths, struct hints *ret);
  * @ret_pair gets the IDs of the two nodes. */
 bool paths_is_last_relay(const struct paths *paths, int64_t id, int64_t ret_pair[2]);
 
-/* --- path_endpoint.c --- */
+/* --- choose_peer_endpoint.c --- */
 
 /* Update @path from the @status that was read from the device. @status is NULL if the peer is not
  * on the device. */

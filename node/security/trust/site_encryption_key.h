@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * site_encryption_key - manages the "site key", which encrypts the private keys of HTTPS certificates
- * (store/network/site_certificates.h) and the credentials for obtaining certificates.
+ * site_encryption_key - manages the "site key", which encrypts the private keys of HTTPS
+ * certificates (store/network/site_certificates.h) and the credentials for obtaining certificates.
  *
  * Users keep the site key as text: "WHRS-" and 64 hexadecimal digits. Any thread that owns the
  * store.

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * local_copy - runs one copy of a replicated volume on this node. It reads the state of the disk
- * and of DRBD, takes the steps that are due (copy_steps.h), and reports failures to the cluster.
+ * and of DRBD, takes the steps that are due (choose_next_copy_step.h), and reports failures to the
+ * cluster.
  *
  * Loop thread.
  *

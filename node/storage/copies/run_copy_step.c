@@ -5,8 +5,8 @@
 #include "base/log.h"
 #include "runtime/drbd/drbd_busy_process.h"
 #include "runtime/drbd/drbd_copy_fs.h"
-#include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/check_volumes_disk_mounted.h"
+#include "runtime/volume/data_loss_guard.h"
 
 #include <sys/param.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * run_copy_step - the blocking part of a step (copy_steps.h). It runs on a worker thread, and uses only
- * the data in its struct copy_work.
+ * run_copy_step - the blocking part of a step (choose_next_copy_step.h). It runs on a worker
+ * thread, and uses only the data in its struct copy_work.
  *
  * A "step" is one action on this node's copy of a replicated volume, such as attaching or mounting
  * it.

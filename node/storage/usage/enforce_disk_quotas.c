@@ -149,7 +149,7 @@ static void disk_stack_judge(struct disk_stack *s)
     const struct disk_amount allowance = disk_stack_allowance(s);
     bool moved = llabs(allowance.bytes - s->allowance.bytes) > s->room.margin.bytes / 4 ||
                  llabs(allowance.files - s->allowance.files) > s->room.margin.files / 4;
-    /* The kernel needs its new limit, and disk_growth.h a size to compare with. */
+    /* The kernel needs its new limit, and stop_growth_over_quota.h a size to compare with. */
     s->due |= (moved && w->project_quotas) || (s->room.level == DISK_OVER && !s->growth.over);
 }
 

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * enforce_disk_quotas - keep the stacks on this node within their disk quotas, and know what each one uses.
+ * enforce_disk_quotas - keep the stacks on this node within their disk quotas, and know what each
+ * one uses.
  *
- * A stack is scanned (disk_scan.h) when its tasks or volumes change, on request, and when the
- * disk's free space has changed by enough to matter for its quota. The free space is read once a
- * second, but only while a stack with a disk quota has tasks here. Otherwise no timer runs. Tasks
- * that grow a stack beyond its quota are stopped (disk_growth.h), and start again once the stack is
- * back within its quota. The results go to the cluster's state (store/quota/disk_report.h), but
- * nothing here needs a leader. Loop thread.
+ * A stack is scanned (measure_stack_disk_usage.h) when its tasks or volumes change, on request, and
+ * when the disk's free space has changed by enough to matter for its quota. The free space is read
+ * once a second, but only while a stack with a disk quota has tasks here. Otherwise no timer runs.
+ * Tasks that grow a stack beyond its quota are stopped (stop_growth_over_quota.h), and start again
+ * once the stack is back within its quota. The results go to the cluster's state
+ * (store/quota/disk_report.h), but nothing here needs a leader. Loop thread.
  */
 #ifndef WHERRY_NODE_STORAGE_USAGE_ENFORCE_DISK_QUOTAS_H
 #define WHERRY_NODE_STORAGE_USAGE_ENFORCE_DISK_QUOTAS_H

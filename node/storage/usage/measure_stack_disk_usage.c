@@ -82,8 +82,8 @@ static bool is_named_volume(const struct disk_scan *s, const char *name)
     return false;
 }
 
-/* Slot volumes begin with "_STACK." (store/storage/replica_volume_location.h), and a job's with its container's
- * ID. */
+/* Slot volumes begin with "_STACK." (store/storage/replica_volume_location.h), and a job's with its
+ * container's ID. */
 static bool is_own_volume(const struct disk_scan *s, const char *name)
 {
     char id[ID_SIZE];

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * measure_stack_disk_usage - measure what one stack has on this node's disk, and set the kernel's limit for it.
+ * measure_stack_disk_usage - measure what one stack has on this node's disk, and set the kernel's
+ * limit for it.
  *
  * A stack's data is a set of "parts": its volumes, and each container's writable layer, logs and
  * files from the Compose directory. If the file system has project quotas (the kernel's limits for

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stop_growth_over_quota - decide which tasks to stop when a stack that is over its disk quota keeps growing.
+ * stop_growth_over_quota - decide which tasks to stop when a stack that is over its disk quota
+ * keeps growing.
  *
  * Being over the quota stops nothing by itself: the quota may have been lowered, and the tasks are
  * needed to delete files. Tasks are stopped only if the stack grows by more than a margin (1% of
  * the quota), counted from its lowest size since it exceeded the quota. A "part" is one directory
- * of the stack's data, such as a volume (disk_scan.h). Pure. A zeroed struct disk_growth is ready
- * for use.
+ * of the stack's data, such as a volume (measure_stack_disk_usage.h). Pure. A zeroed struct
+ * disk_growth is ready for use.
  */
 #ifndef WHERRY_NODE_STORAGE_USAGE_STOP_GROWTH_OVER_QUOTA_H
 #define WHERRY_NODE_STORAGE_USAGE_STOP_GROWTH_OVER_QUOTA_H

@@ -9,8 +9,8 @@
 #include "base/time/clock.h"
 #include "node/common/daemon.h"
 #include "node/task/agent/agent_init_containers.h"
-#include "node/task/agent/hooks.h"
 #include "node/task/agent/exit_reason.h"
+#include "node/task/agent/hooks.h"
 #include "node/task/agent/task_drain.h"
 #include "node/task/container_poll.h"
 #include "node/task/daemon_state_for_tasks.h"
@@ -25,8 +25,8 @@
 #include "runtime/container/lifecycle/update.h"
 #include "store/level.h"
 #include "store/spec/docker_run.h"
-#include "store/task/task_kept_stopped.h"
 #include "store/task/run_once.h"
+#include "store/task/task_kept_stopped.h"
 #include "store/task/task_serving.h"
 
 #include <sys/param.h>

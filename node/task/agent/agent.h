@@ -23,8 +23,8 @@
 #define WHERRY_NODE_TASK_AGENT_AGENT_H
 
 #include "base/err.h"
-#include "node/task/agent/agent_task_source.h"
 #include "node/task/agent/agent_problem.h"
+#include "node/task/agent/agent_task_source.h"
 #include "node/task/gates/gate.h"
 #include "node/task/storage/slot_data_gate.h"
 #include "runtime/container/container.h"
@@ -115,7 +115,7 @@ struct agent {
 
     /* What we say of it. */
     struct agent_problem problem;
-    struct task_ports ports; /* listening.h */
+    struct task_ports ports; /* track_listening_ports.h */
     enum task_state state;
     enum task_health health;
     int64_t exit_code;

@@ -11,8 +11,8 @@
 #include "node/security/trust/contents.h"
 #include "node/task/agent/agent.h"
 #include "node/task/agent/agent_init_containers.h"
-#include "node/task/agent/task_to_container_spec.h"
 #include "node/task/agent/task_init_and_scratch.h"
+#include "node/task/agent/task_to_container_spec.h"
 #include "node/task/agent/task_variables.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/docker_socket.h"
@@ -21,15 +21,15 @@
 #include "node/task/quota/quota_keeper.h"
 #include "node/task/reconcile.h"
 #include "node/task/secret_mask.h"
-#include "node/task/storage/replica_volumes.h"
 #include "node/task/storage/project_file_mounts.h"
+#include "node/task/storage/replica_volumes.h"
 #include "node/task/storage/task_data_loss_check.h"
 #include "node/task/storage/watch_project_files.h"
 #include "runtime/container/inspect/inspect.h"
 #include "runtime/container/lifecycle/host_shutdown.h"
 #include "runtime/container/lifecycle/update.h"
-#include "runtime/container/mounts/memfile.h"
 #include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/container/mounts/memfile.h"
 #include "runtime/container/mounts/scratch_directory.h"
 #include "runtime/container/quota_cgroup.h"
 #include "runtime/image/image.h"
@@ -435,7 +435,7 @@ static int prepare_mounts(struct agent_job *job, char **paths)
             continue;
         }
         if (job->owner.kept && storage_of_mount(m, NULL) == STORAGE_SLOT)
-            continue; /* slot_gate.h */
+            continue; /* slot_data_gate.h */
         if (task_files_has(&job->beside, i)) {
             rv = task_files_mount(&job->beside, i, &paths[i], &job->err);
         } else if (m->kind == MOUNT_VOLUME) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * agent_task_source - where the task of an agent (agent.h) comes from: the cluster's state, or the local
- * record of a standalone container (standalone.h). The agent applies the same rules to both.
+ * agent_task_source - where the task of an agent (agent.h) comes from: the cluster's state, or the
+ * local record of a standalone container (standalone.h). The agent applies the same rules to both.
  *
  * An agent is the state machine that runs one task on this node. Its owner creates and frees it,
  * and gives it this table of callbacks for all that differs between the two sources. A "step" is

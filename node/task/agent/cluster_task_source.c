@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The callbacks of agent_owner.h for the tasks that come from the cluster's state. */
+/* The callbacks of agent_task_source.h for the tasks that come from the cluster's state. */
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * track_listening_ports - tracks which of its ports a task listens on, in a->ports. @a is the agent, the state
- * machine that runs the task.
+ * track_listening_ports - tracks which of its ports a task listens on, in a->ports. @a is the
+ * agent, the state machine that runs the task.
  *
  * A new container is checked often until all its ports are open, because the task that it replaces
  * keeps running until then. Later checks only look for problems (agent_problem.h). Loop thread.

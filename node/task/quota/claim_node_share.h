@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * claim_node_share - works out how much of each quota this node must claim after a round, which is one
- * pass that measures the tasks and sets their limits (quota_cgroup_limits.h). It claims nothing new
- * while its tasks' usage stays about the same, so an idle cluster writes nothing. Pure functions.
+ * claim_node_share - works out how much of each quota this node must claim after a round, which is
+ * one pass that measures the tasks and sets their limits (quota_cgroup_limits.h). It claims nothing
+ * new while its tasks' usage stays about the same, so an idle cluster writes nothing. Pure
+ * functions.
  *
  * A quota covers the whole cluster. A "grant" is one node's part of it in the cluster's state. A
  * "claim" is that node's request to change or give up its grant. Call quota_claims_make(), and then

@@ -15,7 +15,7 @@
  * (a "cap") for each stray.
  *
  * A "pool" is a quota that has tasks on this node. A "grant" is this node's part of a quota in the
- * cluster's state, and a "claim" asks to change it (quota_claim.h).
+ * cluster's state, and a "claim" asks to change it (claim_node_share.h).
  */
 #ifndef WHERRY_NODE_TASK_QUOTA_QUOTA_CGROUP_LIMITS_H
 #define WHERRY_NODE_TASK_QUOTA_QUOTA_CGROUP_LIMITS_H

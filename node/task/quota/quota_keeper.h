@@ -8,7 +8,7 @@
  * thread.
  *
  * A "round" measures the tasks and sets the limits of their cgroups. To "claim" memory is to ask
- * the cluster for this node's part of a quota (quota_claim.h).
+ * the cluster for this node's part of a quota (claim_node_share.h).
  */
 #ifndef WHERRY_NODE_TASK_QUOTA_QUOTA_KEEPER_H
 #define WHERRY_NODE_TASK_QUOTA_QUOTA_KEEPER_H

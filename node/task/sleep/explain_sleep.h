@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * explain_sleep - writes the explanation that `wherry why` gives for a task that is frozen or stopped
- * while idle (spec.sleep). Pure.
+ * explain_sleep - writes the explanation that `wherry why` gives for a task that is frozen or
+ * stopped while idle (spec.sleep). Pure.
  */
 #ifndef WHERRY_NODE_TASK_SLEEP_EXPLAIN_SLEEP_H
 #define WHERRY_NODE_TASK_SLEEP_EXPLAIN_SLEEP_H

@@ -7,7 +7,8 @@
  *
  * The task keeps its address and stays running and healthy in the state, so every node goes on
  * sending to it, and neither sleeping nor waking needs a leader or writes to the log. The kernel
- * queues the packets for a frozen task, and packet_hold.h keeps the packets for a stopped task.
+ * queues the packets for a frozen task, and hold_packets_while_stopped.h keeps the packets for a
+ * stopped task.
  *
  * No request is missed, because the watch for traffic begins before the task is judged idle, and
  * lasts until it is awake again.

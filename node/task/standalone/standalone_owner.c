@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The owner (agent_owner.h) of this machine's own containers (standalone.h). Their agents work from
- * a local record instead of the cluster's state. */
+/* The owner (agent_task_source.h) of this machine's own containers (standalone.h). Their agents
+ * work from a local record instead of the cluster's state. */
 #include "base/base.h"
 #include "base/log.h"
 #include "base/time/clock.h"

@@ -9,10 +9,10 @@
 #include "cluster/api/api.h"
 #include "node/cluster/peers/exchange.h"
 #include "runtime/common/tree_copy.h"
+#include "runtime/volume/check_volumes_disk_mounted.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_archive.h"
 #include "runtime/volume/volume_replace.h"
-#include "runtime/volume/check_volumes_disk_mounted.h"
 
 #include <errno.h>
 #include <fcntl.h>

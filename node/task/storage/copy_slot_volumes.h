@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * copy_slot_volumes - copy the volumes of a slot from another node, or from another generation on this one.
+ * copy_slot_volumes - copy the volumes of a slot from another node, or from another generation on
+ * this one.
  *
  *     slot_copier_new() → slot_copier_catch_up() ... → (its task stops) → slot_copier_finish()
  *

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * slot_data_gate - lets a task start only when it has its slot's data, or when the cluster has recorded
- * that it starts without the data.
+ * slot_data_gate - lets a task start only when it has its slot's data, or when the cluster has
+ * recorded that it starts without the data.
  *
  *     read the container's mounts ─► wait for the slot's other tasks ─► where is the data?
  *         here, or nowhere yet    create the volumes, start, and claim them in the background
@@ -13,9 +13,10 @@
  * copied while neither of them runs.
  *
  * So any placement is safe, and the scheduler only avoids needless copies. A task whose data is
- * here needs no leader. Only the slot's row in the cluster's state (store/storage/replica_volume_location.h) is
- * durable, so a copy that was not claimed is made again. In a cluster with old nodes (below feature
- * level 10) there are no such rows, and data stays on its node.
+ * here needs no leader. Only the slot's row in the cluster's state
+ * (store/storage/replica_volume_location.h) is durable, so a copy that was not claimed is made
+ * again. In a cluster with old nodes (below feature level 10) there are no such rows, and data
+ * stays on its node.
  *
  * Loop thread.
  *

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * slot_mounts - the slot volumes of one container on this node's disk (store/storage/replica_volume_location.h).
+ * slot_mounts - the slot volumes of one container on this node's disk
+ * (store/storage/replica_volume_location.h).
  *
  * Each VOLUME of an image gets a volume, unless its path or a parent directory is already a mount,
  * which then holds the data. Jobs and standalone containers have no slot, so their volumes are

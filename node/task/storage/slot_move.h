@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * slot_move - runs the copy of a slot's volumes (slot_copy.h) for the task that is to get them.
+ * slot_move - runs the copy of a slot's volumes (copy_slot_volumes.h) for the task that is to get
+ * them.
  *
  *     COPYING ──► CAUGHT_UP ──slot_move_finish()──► COPYING ──► DONE
  *        └────────────┴────────────────────────────────┴──────► FAILED

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stop_tasks_using_volume - keep the tasks that use some volumes stopped on this node, for a backup or restore.
+ * stop_tasks_using_volume - keep the tasks that use some volumes stopped on this node, for a backup
+ * or restore.
  *
  * Such a request is called a "hold". The tasks stop as they do for `wherry stop`, keep their
  * containers, and start again when the hold is released. This counts neither as a failure nor as a

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * storage_watcher - the one watcher of this node's storage. It reports its findings to the cluster's
- * state, where store/storage/locate_task_data.h uses them.
+ * storage_watcher - the one watcher of this node's storage. It reports its findings to the
+ * cluster's state, where store/storage/locate_task_data.h uses them.
  *
  * The watcher has a set of items. Each item has a kind, which says what to check and report:
  *
  *     watch_host_paths.h        what is at the host paths that services mount
  *     watch_project_files.h     whether a program has changed a file from beside the Compose file
  *     watch_storage_records.h   which volumes and paths have held data
- *     watch_mounts.h            whether storage was replaced under a running task
+ *     watch_replaced_mounts.h            whether storage was replaced under a running task
  *     watch_file_servers.h      whether the file servers below containers respond
  *
  * The watcher decides when an item is checked: after a change of the cluster's state, after an

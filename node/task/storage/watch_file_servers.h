@@ -3,16 +3,16 @@
  * watch_file_servers - notice when a file system that this node's containers mount stops
  * responding.
  *
- * The mounts of all containers are probed (runtime/container/mounts/hung_mount_probe.h) once after the
- * daemon has started, and then every ten seconds as long as any of them is on a file server, such
- * as NFS. Loop thread.
+ * The mounts of all containers are probed (runtime/container/mounts/hung_mount_probe.h) once after
+ * the daemon has started, and then every ten seconds as long as any of them is on a file server,
+ * such as NFS. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_STORAGE_WATCH_FILE_SERVERS_H
 #define WHERRY_NODE_TASK_STORAGE_WATCH_FILE_SERVERS_H
 
 struct daemon;
 
-/* Start these probes, as an item of the node's storage watcher (data_watch.h). */
+/* Start these probes, as an item of the node's storage watcher (storage_watcher.h). */
 void watch_servers_start(struct daemon *d);
 
 #endif

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "node/task/storage/storage_watcher.h"
 #include "node/task/storage/host_path_check.h"
+#include "node/task/storage/storage_watcher.h"
 #include "store/level.h"
 #include "store/storage/path_writers.h"
 

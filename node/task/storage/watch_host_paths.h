@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * watch_host_paths - keeps the cluster's state up to date with what this node has at the host paths that
- * services mount (store/storage/host_path.h).
+ * watch_host_paths - keeps the cluster's state up to date with what this node has at the host paths
+ * that services mount (store/storage/host_path.h).
  *
  * A path is checked when services change, and then every few seconds while it is missing or empty,
  * and less often once it has data. Only differences are reported.
@@ -13,8 +13,8 @@
 
 struct daemon;
 
-/* Start these checks in the node's storage watcher (data_watch.h). @d must be in a cluster, and
- * must not be a witness (a node that only votes, and runs no containers). */
+/* Start these checks in the node's storage watcher (storage_watcher.h). @d must be in a cluster,
+ * and must not be a witness (a node that only votes, and runs no containers). */
 void watch_paths_start(struct daemon *d);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * watch_project_files - tell the cluster when a program changes this node's copy of a single project file
- * (store/storage/changed_project_file.h). That is a file from beside the Compose file, such as
+ * watch_project_files - tell the cluster when a program changes this node's copy of a single
+ * project file (store/storage/changed_project_file.h). That is a file from beside the Compose file,
+ * such as
  * ./conf.json, which a task mounts.
  *
  * A copy is checked when a task that mounts it starts or is removed, and whenever inotify reports a
@@ -14,8 +15,8 @@
 
 struct agent;
 
-/* Start watching the project files that the task of the agent @a mounts (data_watch.h). Call this
- * when the task has started, or was found running. */
+/* Start watching the project files that the task of the agent @a mounts (storage_watcher.h). Call
+ * this when the task has started, or was found running. */
 void watch_files_on_start(const struct agent *a);
 
 /* Check the project files of @a once more, and stop watching those whose change was already

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * watch_replaced_mounts - notice directories that were replaced, deleted or mounted over under this node's
- * running tasks.
+ * watch_replaced_mounts - notice directories that were replaced, deleted or mounted over under this
+ * node's running tasks.
  *
  * Such a task gets REASON_STORAGE_REPLACED in its status, and the next deploy replaces the task.
  * The check runs every ten seconds while a task has storage, and whenever a caller needs a current
@@ -16,8 +16,8 @@ enum {
     STORAGE_REFRESH_MS = 1000, /* the longest that watch_mounts_refresh() waits for a result */
 };
 
-/* Start these checks, as an item of the node's storage watcher (data_watch.h). @d must have a copy
- * of the cluster's state. */
+/* Start these checks, as an item of the node's storage watcher (storage_watcher.h). @d must have a
+ * copy of the cluster's state. */
 void watch_mounts_start(struct daemon *d);
 
 /* Schedule a check soon, unless one is already scheduled. Call this when the tasks of this node

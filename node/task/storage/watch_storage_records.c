@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "node/cluster/member/heartbeat.h"
 #include "node/common/daemon.h"
-#include "node/task/storage/storage_watcher.h"
 #include "node/task/storage/storage_record_sync.h"
+#include "node/task/storage/storage_watcher.h"
 #include "node/task/storage/task_data_loss_check.h"
 #include "store/storage/storage.h"
 

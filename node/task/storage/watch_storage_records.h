@@ -14,8 +14,8 @@
 
 struct daemon;
 
-/* Start watching the records, as an item of the node's storage watcher (data_watch.h). @d must have
- * a copy of the cluster's state. */
+/* Start watching the records, as an item of the node's storage watcher (storage_watcher.h). @d must
+ * have a copy of the cluster's state. */
 void watch_records_start(struct daemon *d);
 
 #endif

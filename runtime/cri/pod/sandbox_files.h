@@ -35,8 +35,9 @@ char *sandbox_resolv_conf(const struct sandbox_entry *entry);
 /* Create the sandbox's directory, namespaces, /dev/shm and resolv.conf. */
 int sandbox_files_create(const struct sandbox_entry *entry, struct err *err);
 
-/* Set the sandbox's sysctls, start process 1 of its PID namespace (runtime/container/pid_namespace_holder.h),
- * and mark the sandbox as ready. Call this once the sandbox has its network interface. */
+/* Set the sandbox's sysctls, start process 1 of its PID namespace
+ * (runtime/container/pid_namespace_holder.h), and mark the sandbox as ready. Call this once the
+ * sandbox has its network interface. */
 int sandbox_files_finish(const struct sandbox_entry *entry, struct err *err);
 
 /* Return true if the sandbox was marked as ready since the machine booted, and its namespaces still

@@ -3,8 +3,8 @@
 
 #include "base/cleanup.h"
 #include "runtime/net/firewall/ruleset_match.h"
-#include "runtime/net/firewall/ruleset_wireguard.h"
 #include "runtime/net/firewall/ruleset_sets.h"
+#include "runtime/net/firewall/ruleset_wireguard.h"
 #include "runtime/net/netplan.h"
 #include "runtime/net/network.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ruleset_wireguard - the nftables rules for the WireGuard device, and for encrypted traffic between
- * nodes.
+ * ruleset_wireguard - the nftables rules for the WireGuard device, and for encrypted traffic
+ * between nodes.
  *
  * The rules are in separate base chains, so a packet must pass the table's other chains too.
  *

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * new_cluster_from_offsite - turn the cluster state in an off-site backup into the state of a new cluster
- * (part of refound.h).
+ * new_cluster_from_offsite - turn the cluster state in an off-site backup into the state of a new
+ * cluster (part of refound.h).
  *
  * Inside store/ only. This code runs while the old nodes and tasks are still in the state.
  *
@@ -43,7 +43,8 @@ struct refounding {
 int refound_offsite(struct apply *apply, const struct refound *refound, const struct cluster *old,
                     const struct node *nodes, size_t nodes_n, struct err *err);
 
-/* --- refound_offsite.c ------------------------------------------------------------------------ */
+/* --- new_cluster_from_offsite.c
+ * ------------------------------------------------------------------------ */
 
 /* True when @name is in @list. */
 bool name_list_has(const struct name_list *list, const char *name);
@@ -69,7 +70,8 @@ void refounding_add_restore(struct refounding *r, const struct refound_backup *b
 const struct refound_backup *refounding_backup(const struct refounding *r, enum offsite_kind kind,
                                                const char *item);
 
-/* --- refound_placement.c ---------------------------------------------------------------------- */
+/* --- restored_node_constraints.c
+ * ---------------------------------------------------------------------- */
 
 /* Set renamed_from and renamed_to if exactly one old node name is missing from the new cluster, and
  * exactly one node name is new. */
@@ -83,7 +85,8 @@ const char *refounding_successor(const struct refounding *r, const char *old);
  * about the constraints that no node will meet. */
 void refounding_move_constraints(struct refounding *r);
 
-/* --- refound_data.c --------------------------------------------------------------------------- */
+/* --- restored_cluster_data.c
+ * --------------------------------------------------------------------------- */
 
 /* Add a restore for all data that has a backup, and make tasks wait for data that has no backup. */
 void refounding_plan_data(struct refounding *r);

@@ -6,9 +6,9 @@
 #include "base/reason.h"
 #include "store/apply/storage/apply_storage_had_data.h"
 #include "store/level.h"
-#include "store/storage/storage_had_data.h"
 #include "store/storage/path_writers.h"
 #include "store/storage/storage.h"
+#include "store/storage/storage_had_data.h"
 
 /* The row of the clean @path; a new one has no id yet. */
 static struct host_path load(struct apply *apply, const char *path)

@@ -10,9 +10,9 @@
 #include "runtime/drbd/drbd_busy_process.h"
 #include "runtime/drbd/drbd_copy_fs.h"
 #include "runtime/drbd/read_former_copy.h"
+#include "runtime/volume/container_dir_to_volume.h"
 #include "runtime/volume/directory_probe.h"
 #include "runtime/volume/volume.h"
-#include "runtime/volume/container_dir_to_volume.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -8,8 +8,8 @@
 #include "runtime/container/container.h"
 #include "runtime/container/lifecycle/freeze.h"
 #include "runtime/container/lifecycle/idle_sleep.h"
-#include "runtime/net/hold_packets_while_stopped.h"
 #include "runtime/net/detect_incoming_requests.h"
+#include "runtime/net/hold_packets_while_stopped.h"
 
 #include <fcntl.h>
 #include <netinet/in.h>

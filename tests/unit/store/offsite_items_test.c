@@ -3,8 +3,8 @@
 #include "tests/unit/store/offsite_world.h"
 
 #include "store/offsite/detect_database.h"
-#include "store/offsite/offsite_items.h"
 #include "store/offsite/offsite_host_paths.h"
+#include "store/offsite/offsite_items.h"
 #include "store/storage/changed_project_file.h"
 #include "store/storage/replica_volume_location.h"
 

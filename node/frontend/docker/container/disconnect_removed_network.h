@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * disconnect_removed_network - handles the removal of a network that stopped containers are connected to.
+ * disconnect_removed_network - handles the removal of a network that stopped containers are
+ * connected to.
  *
  * Docker allows that, and such a container starts only once the network exists again. Here the
  * container is disconnected, and remembers its settings for that network in spec.solo.given until
- * its next start (docker_run_reconnect.h). docker_network_vacate() disconnects one container and
- * then calls the handler of q->route again, until nothing is left to do. Loop thread.
+ * its next start (reconnect_removed_networks.h). docker_network_vacate() disconnects one container
+ * and then calls the handler of q->route again, until nothing is left to do. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_DISCONNECT_REMOVED_NETWORK_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_DISCONNECT_REMOVED_NETWORK_H

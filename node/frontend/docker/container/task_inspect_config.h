@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task_inspect_config - adds the parts of a task's Config and HostConfig that do not come from its spec.
- * Loop thread.
+ * task_inspect_config - adds the parts of a task's Config and HostConfig that do not come from its
+ * spec. Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_TASK_INSPECT_CONFIG_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_TASK_INSPECT_CONFIG_H

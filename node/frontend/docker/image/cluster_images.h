@@ -96,7 +96,7 @@ bool docker_catalog_name_tags(struct docker_catalog *c, const char *repository);
 /* Return item @i of c->names (borrowed), or NULL if @i is past the end. */
 char *docker_catalog_name_at(const struct docker_catalog *c, size_t i);
 
-/* --- cluster_images_operations.c --- */
+/* --- image_jobs_and_tag_sync.c --- */
 
 /* Send @json to the client as a line of progress. Takes ownership of @json. Call docker_watch()
  * first. If this returns false, wait for on_room before sending more. */

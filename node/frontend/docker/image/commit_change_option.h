@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * commit_change_option - the Dockerfile instructions that `docker commit` and `docker import` take as
+ * commit_change_option - the Dockerfile instructions that `docker commit` and `docker import` take
+ * as
  * --change.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_IMAGE_COMMIT_CHANGE_OPTION_H

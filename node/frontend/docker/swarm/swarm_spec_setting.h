@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * swarm_spec_setting - describes one setting ("part") of Docker's ServiceSpec: its JSON path, and how
- * it is converted to and from struct spec. Only the files that implement swarm_spec.h use this.
+ * swarm_spec_setting - describes one setting ("part") of Docker's ServiceSpec: its JSON path, and
+ * how it is converted to and from struct spec. Only the files that implement swarm_spec.h use this.
  */
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_SWARM_SWARM_SPEC_SETTING_H
 #define WHERRY_NODE_FRONTEND_DOCKER_SWARM_SWARM_SPEC_SETTING_H

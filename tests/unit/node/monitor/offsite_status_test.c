@@ -4,8 +4,8 @@
 
 #include "node/frontend/web/metrics_offsite.h"
 #include "node/monitor/status/diagnose.h"
-#include "node/monitor/status/diagnose_restore_advice.h"
 #include "node/monitor/status/diagnose_offsite.h"
+#include "node/monitor/status/diagnose_restore_advice.h"
 #include "node/monitor/status/offsite_report.h"
 #include "node/plan/backup_coverage.h"
 #include "node/security/auth/rights.h"
