@@ -391,8 +391,8 @@ struct change_node_renew {
 } RECORD(change_node_renew);
 
 /* The leader, after this cluster lost its quorum and was recovered on one member
- * (cluster/recovery.h): members other than @node_id are cut off and down. Refused (ERR_EXISTS)
- * unless @epoch is above the cluster's. */
+ * (node/storage/disk/recover.h): members other than @node_id are cut off and down. Refused
+ * (ERR_EXISTS) unless @epoch is above the cluster's. */
 struct change_recovered {
     int64_t epoch;
     int64_t node_id;

@@ -2,7 +2,7 @@
 /*
  * epoch - which life of the cluster a member's log belongs to.
  *
- * A cluster that lost its quorum is recovered on one member (recovery.h): from there its log may
+ * A cluster that lost its quorum is recovered on one member: from there its log may
  * contradict those of the others. That member draws a new, higher number, in DIR/epoch; it
  * stands before each message of raft:
  *

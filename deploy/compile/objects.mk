@@ -8,7 +8,7 @@ SEPARATE = %/main.c cli/machine/embedded_scripts.c cli/os/embedded_build_files.c
 # These clash with their neighbours in ways that groups.awk cannot see, mostly through a system header.
 SEPARATE += cli/builds/project_build.c cli/container/run.c node/api/network/network_check_advice.c node/backup/offsite/restore_test.c store/spec/options.c \
   $(addprefix runtime/,cri/pod/sandbox_files.c cri/stream/shim_connection.c image_helper/unpack/entry.c net/firewall/iptables_legacy.c net/netdev.c \
-    net/netprobe.c net/tcp_connections.c)
+    net/detect_incoming_requests.c net/netprobe.c net/tcp_connections.c)
 include tests/replaced.mk
 
 GROUPED := $(filter-out $(SEPARATE),$(BASE) $(STORE) $(CLUSTER) $(SCHEDULER) $(RUNTIME) $(NODE) $(CLI) $(FETCH) $(VM_SRC) \

@@ -5,8 +5,8 @@
 #include "base/fs/file.h"
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
-#include "runtime/image/image_pushed_catalog.h"
 #include "runtime/image/image_helper.h"
+#include "runtime/image/image_pushed_catalog.h"
 #include "runtime/image/registry_settings.h"
 
 #include <pthread.h>
@@ -237,15 +237,15 @@ static bool select_manifests(const struct buf *lines, const char *architectures,
     return all;
 }
 
-static bool has_required(const struct buf *lines, const struct image_usage *usage)
+static bool has_required(const struct buf *lines, const struct architecture_needs *usage)
 {
     cleanup_buf struct buf ignored = BUF_INIT;
     return lines->len == 0 || select_manifests(lines, usage->required, &ignored);
 }
 
 int image_newer_is_update(struct runtime *rt, const struct image_ref *ref, const char *digest,
-                          const struct image_usage *usage, const atomic_bool *cancel, bool *ret,
-                          struct err *err)
+                          const struct architecture_needs *usage, const atomic_bool *cancel,
+                          bool *ret, struct err *err)
 {
     cleanup_buf struct buf moved = BUF_INIT, running = BUF_INIT, after = BUF_INIT,
                            before = BUF_INIT;
@@ -276,7 +276,7 @@ static int running_date(struct runtime *rt, const struct image_ref *ref, const a
 
 /* ERR_NOTFOUND unless the image of @tag suits @usage, and is not older than @running_s. */
 static int check_candidate(struct runtime *rt, const struct image_ref *repository, const char *tag,
-                           const struct image_usage *usage, const atomic_bool *cancel,
+                           const struct architecture_needs *usage, const atomic_bool *cancel,
                            int64_t running_s, struct err *err)
 {
     cleanup_buf struct buf lines = BUF_INIT;
@@ -298,9 +298,10 @@ static int check_candidate(struct runtime *rt, const struct image_ref *repositor
 }
 
 /* The first of @tags that passes check_candidate(). */
-static int choose(struct runtime *rt, const struct image_ref *ref, const struct image_usage *usage,
-                  const atomic_bool *cancel, char (*tags)[IMAGE_TAG_MAX + 1], int64_t running_s,
-                  char *ret_tag, bool *ret_undecided, struct err *err)
+static int choose(struct runtime *rt, const struct image_ref *ref,
+                  const struct architecture_needs *usage, const atomic_bool *cancel,
+                  char (*tags)[IMAGE_TAG_MAX + 1], int64_t running_s, char *ret_tag,
+                  bool *ret_undecided, struct err *err)
 {
     for (size_t i = 0; i < IMAGE_CANDIDATES_MAX; i++) {
         struct err why = {0};
@@ -318,7 +319,7 @@ static int choose(struct runtime *rt, const struct image_ref *ref, const struct 
 }
 
 int image_newer_versions(struct runtime *rt, const struct image_ref *ref, enum image_step largest,
-                         const struct image_usage *usage, const atomic_bool *cancel,
+                         const struct architecture_needs *usage, const atomic_bool *cancel,
                          struct image_versions *ret, struct err *err)
 {
     cleanup_free struct image_candidates *candidates = mem_alloc(1, sizeof(*candidates));

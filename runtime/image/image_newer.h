@@ -36,7 +36,7 @@ struct image_versions {
 };
 
 /* The architectures that matter to a service, as lists such as "amd64,arm64". */
-struct image_usage {
+struct architecture_needs {
     /* An image that lacks any of these architectures does not count as an update yet. */
     char required[IMAGE_ARCHITECTURES_SIZE];
     /* A change counts as an update only if it affects one of these architectures. */
@@ -51,7 +51,7 @@ void image_candidates_add(struct image_candidates *candidates, const char *curre
  * requires. Steps larger than @largest are ignored. A tag that is not a version has no newer
  * versions. Blocks for at most two minutes per request, or until *@cancel is set. */
 int image_newer_versions(struct runtime *rt, const struct image_ref *ref, enum image_step largest,
-                         const struct image_usage *usage, const atomic_bool *cancel,
+                         const struct architecture_needs *usage, const atomic_bool *cancel,
                          struct image_versions *ret, struct err *err);
 
 /* Check the image @digest, to which the tag of @ref now points. Returns ERR_CONFLICT if it is older
@@ -62,8 +62,8 @@ int image_newer_check_moved(struct runtime *rt, const struct image_ref *ref, con
 /* Set *@ret to whether the image @digest, to which the tag of @ref now points, is an update for the
  * architectures in @usage. Blocks like image_newer_versions(). */
 int image_newer_is_update(struct runtime *rt, const struct image_ref *ref, const char *digest,
-                          const struct image_usage *usage, const atomic_bool *cancel, bool *ret,
-                          struct err *err);
+                          const struct architecture_needs *usage, const atomic_bool *cancel,
+                          bool *ret, struct err *err);
 
 /* Ask the registry for the digest that the tag of @ref points to, and store it in @ret. If the tag
  * points to an index that contains the digest of @ref, store the digest of @ref instead. Blocks

@@ -129,7 +129,8 @@ static int check_rules(const struct route_rules *rules, struct err *err)
         return err_set(err, ERR_INVALID, "timeout must be at most 168h");
     if (rules->max_body_bytes < 0 || rules->rate_limit < 0 || rules->rate_limit > ROUTE_RATE_MAX)
         return err_set(err, ERR_INVALID,
-                       "max-body or rate-limit is negative, or rate-limit is above 1000000");
+                       "max-body or rate-limit is negative, or rate-limit is above %d",
+                       ROUTE_RATE_MAX);
     if (rules->users_n > ROUTE_LIST_MAX)
         return err_set(err, ERR_INVALID, "too many users (limit %d)", ROUTE_LIST_MAX);
     for (size_t i = 0; i < rules->users_n; i++)

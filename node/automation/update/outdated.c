@@ -20,7 +20,7 @@ struct survey {
     struct survey *next;
     struct daemon *daemon;
     struct image_ref ref;
-    struct image_usage usage;
+    struct architecture_needs usage;
     int64_t until_ms;
     bool pending;
     char digest[IMAGE_DIGEST_SIZE];
@@ -165,7 +165,7 @@ static struct survey *survey_of(struct daemon *d, const struct service *service,
                                 const struct image_ref *ref, bool cached, bool may_ask)
 {
     struct survey **link = &d->outdated->surveys;
-    struct image_usage usage;
+    struct architecture_needs usage;
     usage_of_service(d->store, service, &usage);
     while (*link &&
            !(is_same(&(*link)->ref, ref) && memcmp(&(*link)->usage, &usage, sizeof(usage)) == 0))

@@ -31,7 +31,8 @@ static const char *chosen_by(const struct node *node, const char *offered)
     return narrow && has(offered, narrow) ? narrow : NULL;
 }
 
-void usage_of_service(struct store *store, const struct service *service, struct image_usage *ret)
+void usage_of_service(struct store *store, const struct service *service,
+                      struct architecture_needs *ret)
 {
     const struct spec *spec = &service->spec;
     struct image_platform platform;
@@ -39,7 +40,7 @@ void usage_of_service(struct store *store, const struct service *service, struct
     struct task *tasks;
     size_t nodes_n, tasks_n;
     char runnable[IMAGE_ARCHITECTURES_SIZE] = "";
-    *ret = (struct image_usage){0};
+    *ret = (struct architecture_needs){0};
     if (*str_or_empty(spec->platform) &&
         image_platform_parse(spec->platform, &platform, NULL) == 0) {
         add(ret->required, platform.architecture);

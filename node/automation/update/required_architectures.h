@@ -6,7 +6,7 @@
 #ifndef WHERRY_NODE_AUTOMATION_UPDATE_REQUIRED_ARCHITECTURES_H
 #define WHERRY_NODE_AUTOMATION_UPDATE_REQUIRED_ARCHITECTURES_H
 
-struct image_usage;
+struct architecture_needs;
 struct service;
 struct store;
 
@@ -15,6 +15,7 @@ struct store;
  * has the architectures of all nodes. If the service sets a platform, both lists contain only the
  * architecture of that platform. Unused bytes of *@ret are zero, so results can be compared byte
  * for byte. */
-void usage_of_service(struct store *store, const struct service *service, struct image_usage *ret);
+void usage_of_service(struct store *store, const struct service *service,
+                      struct architecture_needs *ret);
 
 #endif

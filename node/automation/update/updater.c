@@ -26,7 +26,7 @@ struct updater {
     struct controller *controller;
     /* The job owns the rest while it runs. */
     struct spec spec;
-    struct image_usage usage;
+    struct architecture_needs usage;
     struct change_auto_update change;
 };
 

@@ -14,7 +14,7 @@ struct task_usage *haproxy_usage_find(const struct haproxy_usage *usage, int64_t
 
 /* Of "show stat". */
 enum {
-    NAME = 1,
+    PROXY_NAME = 1,
     SESSIONS = 4,
     TOTAL = 7,
     STATUS = 17,
@@ -30,7 +30,7 @@ static int64_t split_server(char *line, char *column[COLUMNS])
     };
     char *name[NAME_TASK + 1];
     if (haproxy_split(line, ",", column, COLUMNS) < COLUMNS ||
-        haproxy_split(column[NAME], ":", name, NAME_TASK + 1) <= NAME_TASK)
+        haproxy_split(column[PROXY_NAME], ":", name, NAME_TASK + 1) <= NAME_TASK)
         return 0;
     return strtoll(name[NAME_TASK], NULL, 10);
 }

@@ -16,7 +16,7 @@ static int64_t grown_by(const struct disk_growth *g, const struct disk_part *par
 }
 
 static void stop_writers(const struct disk_growth *g, const struct disk_parts *parts, bool files,
-                         int64_t margin, void (*stop)(void *arg, int64_t task_id), void *arg)
+                         int64_t margin, void (*on_stop)(void *arg, int64_t task_id), void *arg)
 {
     int64_t most = 0, sum = 0;
     for (size_t i = 0; i < parts->n; i++) {
@@ -30,12 +30,12 @@ static void stop_writers(const struct disk_growth *g, const struct disk_parts *p
         const struct disk_part *part = &parts->all[i];
         for (size_t k = 0; k < part->writers_n; k++)
             if (grown_by(g, part, files) > most / CAUSE_PARTS)
-                stop(arg, part->writers[k]);
+                on_stop(arg, part->writers[k]);
     }
 }
 
 void disk_growth_update(struct disk_growth *g, struct disk_scan *scan, const struct disk_room *room,
-                        void (*stop)(void *arg, int64_t task_id), void *arg)
+                        void (*on_stop)(void *arg, int64_t task_id), void *arg)
 {
     if (room->level != DISK_OVER) {
         disk_growth_release(g);
@@ -47,7 +47,7 @@ void disk_growth_update(struct disk_growth *g, struct disk_scan *scan, const str
     if (g->over && grown >= 0 && grown <= margin)
         return;
     if (g->over && grown > margin)
-        stop_writers(g, &scan->parts, files, margin, stop, arg);
+        stop_writers(g, &scan->parts, files, margin, on_stop, arg);
     disk_parts_release(&g->parts);
     *g = (struct disk_growth){.over = true, .lowest = scan->used, .parts = scan->parts};
     scan->parts = (struct disk_parts){0};

@@ -21,10 +21,10 @@ struct disk_growth {
 };
 
 /* Update @growth from @scan, and possibly take ownership of scan->parts. @room is what is left of
- * the stack's quota after the scan. Calls @stop, perhaps more than once, for each task that writes
- * to a part which caused the growth. */
+ * the stack's quota after the scan. Calls @on_stop, perhaps more than once, for each task that
+ * writes to a part which caused the growth. */
 void disk_growth_update(struct disk_growth *growth, struct disk_scan *scan,
-                        const struct disk_room *room, void (*stop)(void *arg, int64_t task_id),
+                        const struct disk_room *room, void (*on_stop)(void *arg, int64_t task_id),
                         void *arg);
 
 /* Free what @growth owns and zero it. */
