@@ -58,7 +58,7 @@ static void sum_up(const struct cluster_access *a, int64_t took_ms)
     fflush(stdout);
     if (a->tunnel.cli)
         cli_warn("the nodes' API port 7401 is unreachable from here; until you open it, only the "
-                 "commands 'wherry machine' and 'wherry upgrade' work (over ssh)");
+                 "commands under 'wherry machine' work (over ssh)");
 }
 
 static int add_hosts(struct cluster_access *a, const struct add_options *o, int n, char **words,
