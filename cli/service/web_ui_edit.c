@@ -98,7 +98,9 @@ static int read_before(struct stored_update *u, struct cli *cli, struct err *err
     struct compose_errors errors = {0};
     int rv = compose_load(&options, &u->before, &errors);
     if (rv < 0)
-        err_set(err, rv, "the stored files cannot be read on the node: %s", errors.items[0].text);
+        err_set(err, rv,
+                "cannot edit this stack, because the node cannot load its saved Compose files: %s",
+                errors.items[0].text);
     compose_errors_release(&errors);
     if (rv < 0)
         return rv;

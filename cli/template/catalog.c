@@ -69,7 +69,9 @@ int catalog_read_file(const struct catalog *catalog, const char *path, struct bu
     if (fd < 0 && errno != ELOOP)
         return err_errno(err, errno, "%.150s", path);
     if (fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
-        return err_set(err, ERR_CORRUPT, "%.150s is a link or a special file", path);
+        return err_set(err, ERR_CORRUPT,
+                       "%.150s is a link or a special file, but a template must be a regular file",
+                       path);
     if (st.st_size > COMPOSE_FILE_MAX)
         return err_set(err, ERR_TOOBIG, "%.150s is too large (limit %d MiB)", path,
                        COMPOSE_FILE_MAX >> 20);

@@ -5,9 +5,10 @@
  *
  * Pure functions; the store's thread.
  *
- * The destination of a restore is the item that it fills (offsite_items.h). A slot is the position
- * of one replica in its service, and a slot volume is a volume of that one replica
- * (store/storage/replica_volume_location.h).
+ * A restore fills one volume, project file or image, which is its "destination". Moves of volumes
+ * and their conversions to two copies are recorded as restores too. A restore is "fresh" if its
+ * destination had no data before. A slot is the position of one replica in its service, and a slot
+ * volume is a volume of that one replica (store/storage/replica_volume_location.h).
  */
 #ifndef WHERRY_STORE_OFFSITE_OFFSITE_RESTORES_H
 #define WHERRY_STORE_OFFSITE_OFFSITE_RESTORES_H

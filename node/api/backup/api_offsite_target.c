@@ -396,9 +396,9 @@ static int read_request(struct setting *s, const struct offsite_set_request *r, 
         return err->code;
     if (str_starts(str_or_empty(r->access.url), "rest:") &&
         store_level(d->store) < OFFSITE_APPEND_LEVEL)
-        return err_set(
-            err, ERR_UNSUPPORTED,
-            "a REST server requires version 0.11 on all nodes: run 'wherry machine upgrade'");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "a REST server requires Wherry version 0.11 on all nodes: run 'wherry "
+                       "machine upgrade'");
     if (!name_is_valid(s->reply.name))
         return err_set(err, ERR_INVALID,
                        "invalid name '%.64s': use lowercase letters, digits and '-'",

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "store/git/git_version.h"
+#include "store/git/git_tag_order.h"
 
 #include <fnmatch.h>
 

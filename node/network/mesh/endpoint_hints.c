@@ -53,7 +53,8 @@ int hints_decode(const void *data, size_t len, struct hints *ret, struct err *er
 {
     struct hints all;
     if (len > HINTS_BYTES_MAX)
-        return err_set(err, ERR_TOOBIG, "the endpoint list is too large (limit %d bytes)",
+        return err_set(err, ERR_TOOBIG,
+                       "the list of other nodes' addresses is too large (limit %d bytes)",
                        HINTS_BYTES_MAX);
     int rv = record_decode(&hints_type, data, len, false, &all, err);
     if (rv < 0)

@@ -4,23 +4,26 @@
  *
  * A replicated volume has a primary copy, which takes the writes, and a second copy on another
  * node. DRBD, the kernel's replicated block device, keeps them equal. This is the nodes' side of
- * the safety argument in store/replication/replication.h. The next step depends only on the row and
- * the facts, so a daemon may be killed between any two steps. Read the row before the facts.
+ * the safety argument in store/replication/replication.h. It uses these terms:
+ *
+ *     row          the volume's struct replication in the cluster's state
+ *     facts        what this node has found on its disk and in DRBD
+ *     step         one action: a change of the row, or work on the device or the file system
+ *     image        the file that holds a copy's blocks
+ *     permit       the permission for a primary to write without its peer
+ *     handover     making the second copy the primary
+ *     stamp        a counter on the disk and in the row, which reveals a disk that was rolled back
+ *     generation   a counter in the row, which every change of the copies raises
+ *     conversion   turning an ordinary volume into a replicated one, or back, by copying its files
+ *
+ * The next step depends only on the row and the facts, so a daemon may be killed between any two
+ * steps. Read the row before the facts.
  *
  * Steps run in two "lanes", one for the DRBD device and one for the file system. Each lane runs one
  * step at a time. Steps on the file system hang while the device is frozen (a primary that has lost
  * its peer blocks all writes), so the steps that unfreeze it must not wait for them.
  *
  * Pure functions; any thread.
- *
- * "The row" is the volume's struct replication in the cluster's state, and "the facts" are what
- * this node has found on its disk and in DRBD. A "step" is one action: a change of the row, or work
- * on the device or the file system. A "stamp" is a counter, on the disk and in the row, which shows
- * that a disk went back to a snapshot. The "permit" lets a primary write without its peer. A
- * "handover" makes the second copy the primary. The "image" is the file that holds a copy's blocks.
- * A "generation" is a counter in the row that changes of the copies raise. A "conversion" turns an
- * ordinary volume into a replicated one, or back, by copying its files
- * (runtime/drbd/volume_conversion.h).
  *
  * Call copy_step_observe(), copy_step_next() and copy_step_begin(). Then take the step, and call
  * copy_step_succeeded() if it has worked.
@@ -112,7 +115,7 @@ struct copy_comparison {
 struct copy_memory {
     bool stale;                 /* STALE is committed, and SYNCED was not proposed since */
     int64_t flushed_generation; /* the row's generation when the last FLUSH began */
-    int64_t copied_generation;  /* the phase_generation for which FILL or COPY_OUT is done */
+    int64_t copied_generation;  /* the conversion attempt for which FILL or COPY_OUT is done */
     bool unclean;               /* UNCLEAN is committed */
     bool opened;                /* this daemon has stamped the copy, or has seen it attached */
     struct copy_comparison comparison;
@@ -166,7 +169,7 @@ enum copy_step copy_step_next(enum copy_lane lane, const struct replication *r,
                               const struct copy_facts *facts);
 
 /* Return true if @step is a change of the row. In that case, fill in the operation, generation,
- * number and stamp of *@ret. */
+ * stamp and number (such as the size for GROW) of *@ret. */
 bool copy_step_change(enum copy_step step, const struct replication *r,
                       const struct copy_facts *facts, struct change_copy *ret);
 

@@ -5,7 +5,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/git/git_state.h"
-#include "store/git/git_version.h"
+#include "store/git/git_tag_order.h"
 #include "store/level.h"
 #include "store/quota/stop_previews_for_quota.h"
 

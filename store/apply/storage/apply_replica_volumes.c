@@ -95,10 +95,12 @@ static int add_targets(struct slot_copy *copy, const struct change_slot_claim *c
         if (slot_copy_has(copy, target))
             continue;
         if ((*target != '/' && !per_replica_is_target(target)) ||
-            strlen(target) >= TARGET_BYTES_MAX || copy->targets_n >= SLOT_TARGETS_MAX)
+            strlen(target) >= TARGET_BYTES_MAX)
             return err_set(err, ERR_INVALID,
-                           "invalid volume path '%.100s', or the task has too many volumes",
-                           target);
+                           "invalid mount path '%.100s' for a volume of a replica", target);
+        if (copy->targets_n >= SLOT_TARGETS_MAX)
+            return err_set(err, ERR_INVALID, "a replica has too many volumes of its own (limit %d)",
+                           SLOT_TARGETS_MAX);
         LIST_ADD(copy->targets) = str_copy(target);
     }
     return 0;

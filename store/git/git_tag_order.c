@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/git/git_version.h"
+#include "store/git/git_tag_order.h"
 
 #include "base/base.h"
 #include "store/git/git_source.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * git_version - parse git tags as versions, and compare them.
+ * git_tag_order - parse git tags as versions, and compare them.
  *
  *     NAME  v  NUMBER  SUFFIX  +METADATA        api/v1.10.0-rc.1+linux, release-2026-03-01
  *
@@ -8,8 +8,8 @@
  * calendar versions. Each function takes the glob @pattern that has selected the tags. Applying a
  * change depends on the order, so changing it requires a feature level. Pure; any thread.
  */
-#ifndef WHERRY_STORE_GIT_GIT_VERSION_H
-#define WHERRY_STORE_GIT_GIT_VERSION_H
+#ifndef WHERRY_STORE_GIT_GIT_TAG_ORDER_H
+#define WHERRY_STORE_GIT_GIT_TAG_ORDER_H
 
 #include <stdbool.h>
 
