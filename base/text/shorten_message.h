@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * shorten_message - shorten a message by cutting out its middle. The start names the operation and the end
- * names the cause, so both are kept.
+ * shorten_message - shorten a message by cutting out its middle. The start names the operation and
+ * the end names the cause, so both are kept.
  */
 #ifndef WHERRY_BASE_TEXT_SHORTEN_MESSAGE_H
 #define WHERRY_BASE_TEXT_SHORTEN_MESSAGE_H

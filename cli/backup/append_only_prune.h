@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * append_only_prune - delete the expired backups of an append-only target, with this machine's restic.
+ * append_only_prune - delete the expired backups of an append-only target, with this machine's
+ * restic.
  *
  * The credentials that can delete never reach a node. The cluster says which backups have expired,
  * but it may be compromised, so some backups are kept regardless.

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * disk_quota_warnings - the warnings of `wherry cluster quota` about disk limits that cannot be enforced.
+ * disk_quota_warnings - the warnings of `wherry cluster quota` about disk limits that cannot be
+ * enforced.
  */
 #ifndef WHERRY_CLI_CLUSTER_DISK_QUOTA_WARNINGS_H
 #define WHERRY_CLI_CLUSTER_DISK_QUOTA_WARNINGS_H

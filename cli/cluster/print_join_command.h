@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * print_join_command - print the join commands that 'cluster init' and 'token' show for another machine.
+ * print_join_command - print the join commands that 'cluster init' and 'token' show for another
+ * machine.
  */
 #ifndef WHERRY_CLI_CLUSTER_PRINT_JOIN_COMMAND_H
 #define WHERRY_CLI_CLUSTER_PRINT_JOIN_COMMAND_H

@@ -14,8 +14,8 @@
 #include "cluster/api/api_offsite.h"
 #include "cluster/api/api_offsite_restore.h"
 #include "cluster/api/api_quota.h"
-#include "cluster/api/api_task_stop.h"
 #include "cluster/api/api_stack_usage.h"
+#include "cluster/api/api_task_stop.h"
 #include "cluster/rpc/client.h"
 
 #include <stdarg.h>

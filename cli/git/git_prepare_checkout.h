@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * git_prepare_checkout - make a fresh checkout ready to deploy. Nothing else may write to the checkout while
- * these functions run.
+ * git_prepare_checkout - make a fresh checkout ready to deploy. Nothing else may write to the
+ * checkout while these functions run.
  */
 #ifndef WHERRY_CLI_GIT_GIT_PREPARE_CHECKOUT_H
 #define WHERRY_CLI_GIT_GIT_PREPARE_CHECKOUT_H

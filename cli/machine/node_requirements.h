@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * node_requirements - install the distribution packages that a node needs, and run 'machine check' on
- * it. 'machine add' and 'machine upgrade' share these steps.
+ * node_requirements - install the distribution packages that a node needs, and run 'machine check'
+ * on it. 'machine add' and 'machine upgrade' share these steps.
  *
  * All functions block, and run on the thread that works on the machine.
  */

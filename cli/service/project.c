@@ -8,8 +8,8 @@
 #include "cli/common/cli.h"
 #include "cli/kube/kube_input.h"
 #include "cli/service/replace_secrets.h"
-#include "cli/service/suppress_repeated_warnings.h"
 #include "cli/service/sops_data_keys.h"
+#include "cli/service/suppress_repeated_warnings.h"
 #include "cli/text/table.h"
 #include "store/spec/lifecycle.h"
 

@@ -10,8 +10,8 @@
 
 #include "runtime/drbd/drbd_status.h"
 #include "runtime/drbd/run_tool.h"
-#include "runtime/volume/volume.h"
 #include "runtime/volume/container_dir_to_volume.h"
+#include "runtime/volume/volume.h"
 
 #include <dirent.h>
 #include <errno.h>

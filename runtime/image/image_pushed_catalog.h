@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * image_pushed_catalog - the list of image names that were pushed to the cluster, which the daemon keeps
- * up to date.
+ * image_pushed_catalog - the list of image names that were pushed to the cluster, which the daemon
+ * keeps up to date.
  *
  * For these names the catalog is the registry: no external registry is asked to resolve a tag, and
  * the blobs come from other nodes. "HOST/shop:2" means "shop:2" if shop was pushed to HOST. In

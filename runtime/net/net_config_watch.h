@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * net_config_watch - detect when another program changes the network configuration that Wherry relies on.
+ * net_config_watch - detect when another program changes the network configuration that Wherry
+ * relies on.
  *
  * systemd-networkd, NetworkManager or a firewall may delete routes and rules that it does not know
  * when it reloads or restarts. The kernel reports that at once, so they can be restored without

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * node_path_measure - measure the latency, loss, MTU and throughput of the path that containers use to
- * another node.
+ * node_path_measure - measure the latency, loss, MTU and throughput of the path that containers use
+ * to another node.
  *
  * It uses nothing but pings (netprobe.h), which the other node's kernel answers. So no port is
  * opened, and the other node may run any release. Every packet crosses the link twice, so the loss

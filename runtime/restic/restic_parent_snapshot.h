@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restic_parent_snapshot - choose the parent snapshot when a temporary copy of a volume is backed up, so
- * that restic can skip unchanged files.
+ * restic_parent_snapshot - choose the parent snapshot when a temporary copy of a volume is backed
+ * up, so that restic can skip unchanged files.
  *
  * In a copy, restic can only compare sizes and modification times. So the node keeps the inode
  * numbers and change times of the original files ("stamps", runtime/common/file_stamps.h) for the

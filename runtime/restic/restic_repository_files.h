@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restic_repository_files - write or delete one file of a repository, which restic has no command for.
+ * restic_repository_files - write or delete one file of a repository, which restic has no command
+ * for.
  *
  * The work is done by sftp or curl, in restic's sandbox. A @name is a path in the repository, such
  * as "data/ab/ab12...". Blocking; any thread.

@@ -6,8 +6,8 @@
 #include "scheduler/rollout/depends.h"
 #include "scheduler/rollout/supervise.h"
 #include "store/spec/lifecycle.h"
-#include "store/task/task_serving.h"
 #include "store/task/task_outdated.h"
+#include "store/task/task_serving.h"
 
 #include <sys/param.h>
 

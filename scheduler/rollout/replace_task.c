@@ -14,8 +14,8 @@
 #include "scheduler/storage/slot_volume_node.h"
 #include "store/storage/storage.h"
 #include "store/task/run_once.h"
-#include "store/task/task_serving.h"
 #include "store/task/task_outdated.h"
+#include "store/task/task_serving.h"
 
 #include <sys/param.h>
 

@@ -8,8 +8,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "scheduler/rollout/stateful_order.h"
-#include "store/task/task_serving.h"
 #include "store/task/task_outdated.h"
+#include "store/task/task_serving.h"
 
 /* How far it is. */
 struct progress {

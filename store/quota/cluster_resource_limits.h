@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * cluster_resource_limits - count how much a stack holds of the resources that are limited for the whole
- * cluster.
+ * cluster_resource_limits - count how much a stack holds of the resources that are limited for the
+ * whole cluster.
  *
  * One stack could use up the subnets, ports, certificates or space for secrets of all others. So if
  * a stack is deployed with a token that is restricted to certain stacks, the stack has a limit (its

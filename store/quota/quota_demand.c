@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "store/git/git_state.h"
 #include "store/node/node_labels.h"
-#include "store/quota/quota_scope.h"
 #include "store/quota/cluster_resource_limits.h"
+#include "store/quota/quota_scope.h"
 #include "store/spec/sidecars.h"
 #include "store/store.h"
 

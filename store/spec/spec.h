@@ -191,7 +191,8 @@ enum unhealthy_action {
 
 /* Whether a service without a check of its own runs the HEALTHCHECK of its image. */
 enum image_check_use {
-    /* Do not run it; in a deploy request, the receiving node decides (node/plan/stable_list_order.h). */
+    /* Do not run it; in a deploy request, the receiving node decides
+     * (node/plan/stable_list_order.h). */
     IMAGE_CHECK_UNSET WORD("unset"),
     IMAGE_CHECK_ON WORD("on"),
     IMAGE_CHECK_OFF WORD("off"),

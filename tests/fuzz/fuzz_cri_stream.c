@@ -4,9 +4,9 @@
  * the result.
  */
 #include "base/base.h"
+#include "runtime/cri/stream/http_upgrade.h"
 #include "runtime/cri/stream/mux.h"
 #include "runtime/cri/stream/terminal_size.h"
-#include "runtime/cri/stream/http_upgrade.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * drop_namespace_sharing - removes 'pid: service:NAME' and 'ipc: service:NAME' from a deploy that cannot
- * use them.
+ * drop_namespace_sharing - removes 'pid: service:NAME' and 'ipc: service:NAME' from a deploy that
+ * cannot use them.
  *
  * Release 0.9.0 deployed Compose files with these keys and ignored the keys, so such files must not
  * be refused now. Loop thread.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * list_mounted_paths - lists the host paths that services write to, and the project paths from which a
- * deploy copied files for services to mount.
+ * list_mounted_paths - lists the host paths that services write to, and the project paths from
+ * which a deploy copied files for services to mount.
  */
 #ifndef WHERRY_NODE_API_DEPLOY_LIST_MOUNTED_PATHS_H
 #define WHERRY_NODE_API_DEPLOY_LIST_MOUNTED_PATHS_H

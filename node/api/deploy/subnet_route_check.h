@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * subnet_route_check - refuse a new subnet from a user with the deployer role if a node already has a
- * route or a name server in that subnet.
+ * subnet_route_check - refuse a new subnet from a user with the deployer role if a node already has
+ * a route or a name server in that subnet.
  *
  * Every node routes a network's whole subnet to containers, so such a subnet would take over the
  * node's traffic to a VPN or a second LAN. Routes change at any time, so the nodes are asked. Nodes

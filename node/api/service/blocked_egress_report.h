@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * blocked_egress_report - adds the connections that egress rules have blocked to the output of `wherry why`.
+ * blocked_egress_report - adds the connections that egress rules have blocked to the output of
+ * `wherry why`.
  *
  * Each node keeps its own records, so the node that handles the API method service.why calls
  * egress.blocked on the other nodes. It asks only about services that an egress rule restricts.

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Polls: one `git ls-remote` for all sources that reach a repository in the same way. */
 #include "base/base.h"
-#include "node/automation/git/git_ls_remote.h"
 #include "node/automation/git/git_child_process.h"
+#include "node/automation/git/git_ls_remote.h"
 #include "node/security/trust/git_credentials.h"
 
 #include <ctype.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * database_dump - run a service's dump command in a container, and write its output to a file. Any thread.
+ * database_dump - run a service's dump command in a container, and write its output to a file. Any
+ * thread.
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_DATABASE_DUMP_H
 #define WHERRY_NODE_BACKUP_OFFSITE_DATABASE_DUMP_H

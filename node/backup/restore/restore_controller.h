@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restore_controller - takes on the restores (store/offsite/offsite.h) whose destination is on this node, and
- * runs them.
+ * restore_controller - takes on the restores (store/offsite/offsite.h) whose destination is on this
+ * node, and runs them.
  *
  * It is level-triggered: it reads from the cluster state what there is to do. Without an active
  * restore it uses no timer, thread or memory. Loop thread.

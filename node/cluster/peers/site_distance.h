@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * site_distance - decides whether another node is at the same site as this node, or behind a slow link
- * that should carry little traffic.
+ * site_distance - decides whether another node is at the same site as this node, or behind a slow
+ * link that should carry little traffic.
  *
  * If both nodes have the label "site", the labels decide. Otherwise the round-trip time decides.
  * Pure.

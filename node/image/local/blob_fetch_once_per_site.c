@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * blob_fetch_once_per_site - makes the nodes of one site take turns, so that a blob crosses the link to that
- * site only once.
+ * blob_fetch_once_per_site - makes the nodes of one site take turns, so that a blob crosses the
+ * link to that site only once.
  *
  * Before a node fetches what only far nodes have, it claims the blob among the near ones. The
  * winner counts as fetching until the blob is filed, and the others then get it from the winner. If

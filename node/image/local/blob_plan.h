@@ -7,9 +7,9 @@
  * and what it was asked goes to the others. At the end, when nothing is left to ask, a piece that
  * takes long is asked of a second member.
  *
- * Far nodes (node/cluster/peers/site_distance.h) are asked only while no near one is left. Their pieces
- * queue up on a slow link, so they count as late only when that node has sent nothing for a long
- * time.
+ * Far nodes (node/cluster/peers/site_distance.h) are asked only while no near one is left. Their
+ * pieces queue up on a slow link, so they count as late only when that node has sent nothing for a
+ * long time.
  *
  * The origin of every piece is remembered. When the whole does not have its digest,
  * blob_plan_solo() has one member send all pieces that are not its own: then the blob is that

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * challenge_dns_server - makes the nodes the name servers of one small zone, for DNS-01 without a DNS
- * provider's API.
+ * challenge_dns_server - makes the nodes the name servers of one small zone, for DNS-01 without a
+ * DNS provider's API.
  *
  *     NAME.ZONE  TXT  the proofs of the orders for NAME and *.NAME that are under way
  *     ZONE       TXT  the start of the cluster's id, by which the leader checks the delegation

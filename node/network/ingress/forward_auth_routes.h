@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * forward_auth_routes - adds the internal routes for forward-auth, in which HAProxy asks an auth service
- * whether to admit each request to a site.
+ * forward_auth_routes - adds the internal routes for forward-auth, in which HAProxy asks an auth
+ * service whether to admit each request to a site.
  *
  * Each auth service gets a route for its checks, which no client can reach. Its host is
  * "STACK.SERVICE:PORT". Each site with a callback path gets a route from that path to the auth

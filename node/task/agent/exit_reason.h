@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * exit_reason - describes why a run of a task has ended, in words and as an exit code. A "run" lasts
- * from one start of the task's container to its exit. @a is the agent, the state machine that runs
- * the task. Loop thread.
+ * exit_reason - describes why a run of a task has ended, in words and as an exit code. A "run"
+ * lasts from one start of the task's container to its exit. @a is the agent, the state machine that
+ * runs the task. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_AGENT_EXIT_REASON_H
 #define WHERRY_NODE_TASK_AGENT_EXIT_REASON_H

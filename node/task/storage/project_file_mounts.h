@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * project_file_mounts - provides a task's mounts of "project files": the files and directories beside its
- * Compose file, such as ./conf, which the deploy has uploaded.
+ * project_file_mounts - provides a task's mounts of "project files": the files and directories
+ * beside its Compose file, such as ./conf, which the deploy has uploaded.
  *
  * These functions block, so call them on a worker thread.
  */

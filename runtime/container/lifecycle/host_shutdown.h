@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * host_shutdown - detect that the machine is shutting down, and prepare containers for the shutdown.
- * Blocking; any thread.
+ * host_shutdown - detect that the machine is shutting down, and prepare containers for the
+ * shutdown. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_CONTAINER_LIFECYCLE_HOST_SHUTDOWN_H
 #define WHERRY_RUNTIME_CONTAINER_LIFECYCLE_HOST_SHUTDOWN_H

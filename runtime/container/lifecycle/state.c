@@ -24,9 +24,9 @@
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
 #include "runtime/container/lifecycle/freeze.h"
-#include "runtime/container/lifecycle/init_container_step.h"
 #include "runtime/container/lifecycle/host_shutdown.h"
 #include "runtime/container/lifecycle/idle_sleep.h"
+#include "runtime/container/lifecycle/init_container_step.h"
 #include "runtime/container/oci/vm_guest.h"
 #include "runtime/shim/protocol.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * pending_requests - exec, attach and port-forward requests ("tickets") that wait for their client to
- * connect.
+ * pending_requests - exec, attach and port-forward requests ("tickets") that wait for their client
+ * to connect.
  *
  * Exec, Attach and PortForward only return a URL with a random token. Any local process can reach
  * the streaming server, so that token is the only credential: it works once, and expires after

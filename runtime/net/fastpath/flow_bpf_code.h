@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * flow_bpf_code - generate the eBPF instructions of "forward" and "watch", two programs of the network
- * fast path (flow_programs.h).
+ * flow_bpf_code - generate the eBPF instructions of "forward" and "watch", two programs of the
+ * network fast path (flow_programs.h).
  */
 #ifndef WHERRY_RUNTIME_NET_FASTPATH_FLOW_BPF_CODE_H
 #define WHERRY_RUNTIME_NET_FASTPATH_FLOW_BPF_CODE_H

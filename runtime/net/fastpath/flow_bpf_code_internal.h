@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * flow_bpf_code_internal - the registers, jump labels and stack layout that the eBPF programs of the
- * network fast path (flow_programs.h) share.
+ * flow_bpf_code_internal - the registers, jump labels and stack layout that the eBPF programs of
+ * the network fast path (flow_programs.h) share.
  */
 #ifndef WHERRY_RUNTIME_NET_FASTPATH_FLOW_BPF_CODE_INTERNAL_H
 #define WHERRY_RUNTIME_NET_FASTPATH_FLOW_BPF_CODE_INTERNAL_H

@@ -5,8 +5,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/level.h"
-#include "store/quota/quota_demand.h"
 #include "store/quota/cluster_resource_limits.h"
+#include "store/quota/quota_demand.h"
 #include "store/resource_owner.h"
 
 /* An automatic rollback is not here: it must be able to restore what ran before. */

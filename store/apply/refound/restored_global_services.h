@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * restored_global_services - handle the volumes of global services when a cluster is restored onto nodes
- * with new names.
+ * restored_global_services - handle the volumes of global services when a cluster is restored onto
+ * nodes with new names.
  *
  * Each node has its own volumes of a global service, and only the user knows which new node is to
  * get the volumes of which old node. Inside store/ only.

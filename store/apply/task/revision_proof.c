@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "store/level.h"
 #include "store/task/run_once.h"
-#include "store/task/task_serving.h"
 #include "store/task/task_outdated.h"
+#include "store/task/task_serving.h"
 
 #include <sys/param.h>
 

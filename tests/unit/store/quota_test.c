@@ -4,8 +4,8 @@
 
 #include "store/quota/quota_demand.h"
 #include "store/quota/quota_division.h"
-#include "store/quota/room_to_move_task.h"
 #include "store/quota/quota_scope.h"
+#include "store/quota/room_to_move_task.h"
 
 #define MIB(n) ((int64_t)(n) << 20)
 
