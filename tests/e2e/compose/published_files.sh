@@ -59,9 +59,9 @@ YAML
 }
 variable='${COMPOSE_PROJECT_NAME:-old}'
 mkdir "$LAB_RUN/old"
-test_case "the volume that 0.8.0 read is named" prints "its data is in 'old'" w 1 plan -f "$(kept "$variable" old old)"
+test_case "the volume that 0.8.0 read is named" prints "the data is in 'old'" w 1 plan -f "$(kept "$variable" old old)"
 w 1 deploy -d -f "$(kept old old old)" >/dev/null
-test_case "a service does not leave it" says "write 'old' without" w 1 deploy -f "$(kept "$variable" old old)"
+test_case "a service does not leave it" says "mount 'old' without" w 1 deploy -f "$(kept "$variable" old old)"
 test_case "nor its folder" says "would lose access to its data" w 1 deploy -f "$(kept old "$variable" old)"
 test_case "a changed environment is named" prints 'DB will change' w 1 plan -f "$(kept old old "$variable")"
 test_case "the new name may be written out" w 1 deploy -d -f "$(kept kept old old)"

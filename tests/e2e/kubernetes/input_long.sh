@@ -87,7 +87,7 @@ test_case "beside the first password" agree_on "$first"
 test_case "the stack is removed" w 1 rm shop
 test_case "and deployed again" piped deploy
 test_case "with the first password" agree_on "$first"
-test_case "an unknown secret cannot be replaced" says "no secret 'nope'" piped deploy --replace-secret nope
+test_case "an unknown secret cannot be replaced" says "cannot replace secret 'nope'" piped deploy --replace-secret nope
 test_case "a setting may be named although it is not kept" piped plan --replace-secret conf.OAUTH_ENABLED
 test_case "a password is replaced on request" piped deploy --replace-secret db.password
 second=$(variable PASSWORD)
