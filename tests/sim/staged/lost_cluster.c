@@ -208,7 +208,8 @@ static void restore_from_before_a_move(const char *keys, const char *command)
     succeeds(N1, "restore /server/state");
     admit_node(N2, N1);
     admit_node(N3, N1);
-    within(90, lines(wherry(N1, "status")->output, "moved to n3 .*'wherry volume old restore"));
+    within(90,
+           lines(wherry(N1, "status")->output, "moved to node n3 .*'wherry volume old restore"));
     expect(running("shop.db") == 0);
     succeeds(N3, "volume prune");
 }
@@ -224,7 +225,7 @@ static char *volume_name_on(int machine, const char *pattern)
 STAGED_RUN(a_cluster_restore_from_a_file_waits_for_a_volume_that_has_moved_since)
 {
     restore_from_before_a_move("volumes: ['data:/named']", "volume move app_data n3");
-    expect(lines(exits(5, N1, "volume move app_data n1"), "moved to n3"));
+    expect(lines(exits(5, N1, "volume move app_data n1"), "moved to node n3"));
     expect(lines(succeeds(N1, "volume old ls"), "^app_data .* n3 "));
     succeeds(N1, "volume old restore --node n3 app_data");
     expect(database_machine() == N2);
