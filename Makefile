@@ -108,7 +108,8 @@ $(O)/bin/wherry-shim: $(SHIM) $(wildcard runtime/shim/*.h) | $(CROSS)
 	$(Q)$(MUSL_GCC) -std=gnu17 -D_GNU_SOURCE -I. $(WARN) -Os -g0 -static -s -ffunction-sections \
 	  -Wl,--gc-sections -o $@ $(SHIM)
 
-$(RECORDS): build/records/%.c: %.h base/record/tables.awk
+# Not a plain pattern rule, which would match the records of deleted headers in old dependency files.
+$(RECORDS) build/records/tests/unit/store/marks.c: build/records/%.c: %.h base/record/tables.awk
 	@mkdir -p $(@D)
 	$(call say,GEN $@)
 	$(Q)awk -f base/record/tables.awk $< >$@
