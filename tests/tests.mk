@@ -161,7 +161,7 @@ check-tidy-quick: cri-header-if-possible
 	QUICK=1 tests/tidy.sh
 
 # Every script is run by make check or by a part of check-long, or is a helper of other scripts.
-HELPERS = %/lib.sh tests/e2e/lib/% $(patsubst %,tests/vm/%.sh,debian debian_guest server_guest guest drbd/guest image package)
+HELPERS = %/lib.sh tests/e2e/lib/% $(patsubst %,tests/vm/%.sh,debian debian_guest server_guest kubernetes_guest guest drbd/guest image package)
 UNLISTED = $(filter-out $(HELPERS) $(SCRIPTS) $(LONG_SCRIPTS),$(shell find tests/e2e tests/fault tests/vm -name '*.sh'))
 MISSING = $(filter-out $(wildcard $(SCRIPTS) $(LONG_SCRIPTS)),$(SCRIPTS) $(LONG_SCRIPTS))
 check-listed:

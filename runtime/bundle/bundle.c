@@ -8,6 +8,7 @@
 #include "runtime/bundle/device.h"
 #include "runtime/bundle/machine.h"
 #include "runtime/common/oci_json.h"
+#include "runtime/common/systemd_cgroup.h"
 #include "runtime/image/image.h"
 
 #define SECCOMP_PROGRAM "run.oci.seccomp_bpf_data"
@@ -47,6 +48,8 @@ static json_t *annotations_json(const struct bundle *b)
     json_t *object = bundle_pairs(o->annotations, o->annotations_n);
     if (b->seccomp_program && !json_object_get(object, SECCOMP_PROGRAM))
         json_object_set_new(object, SECCOMP_PROGRAM, json_string(b->seccomp_program));
+    if (systemd_is_scope(b->cgroup))
+        json_object_set_new(object, SYSTEMD_SUBGROUP_ANNOTATION, json_string(""));
     cleanup_buf struct buf groups = BUF_INIT;
     for (size_t i = 0; b->devices && i < b->devices->groups_n; i++)
         buf_printf(&groups, "%s%u", i > 0 ? " " : "", (unsigned)b->devices->groups[i]);

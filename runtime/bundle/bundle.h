@@ -60,4 +60,8 @@ struct cpu_limit {
 struct cpu_limit bundle_cpu_limit(const struct container_spec *spec);
 int64_t bundle_pids_limit(const struct container_spec *spec);
 
+/* Return the memory and CPU limits of @spec as JSON for an OCI runtime's "update", which the caller
+ * frees. Returns NULL if a value is not valid UTF-8. */
+char *bundle_limits_text(const struct container_spec *spec, const struct machine *machine);
+
 #endif

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
 #include "runtime/bundle/bundle_parts.h"
+#include "runtime/bundle/container_check.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/bundle/device.h"
 #include "runtime/bundle/idmap.h"
 #include "runtime/bundle/machine.h"
 #include "runtime/bundle/rootfs.h"
+#include "runtime/common/systemd_cgroup.h"
 
 static const char *const masked[] = {
     "/proc/acpi",
@@ -45,7 +47,7 @@ static json_t *namespaces_json(const struct bundle *b)
         add_space(spaces, "pid", b->pid_namespace);
     add_space(spaces, "mount", NULL);
     if (options_have_userns(&spec->options))
-        add_space(spaces, "user", NULL);
+        add_space(spaces, "user", spec->pod.user_namespace);
     if (!str_equal(spec->options.ipc, "host"))
         add_space(spaces, "ipc", b->ipc_namespace ?: spec->pod.ipc_namespace);
     if (!str_equal(spec->options.uts, "host"))
@@ -117,17 +119,18 @@ static const char *propagation(const struct container_spec *spec)
 
 static json_t *mapping_json(const struct bundle *b)
 {
-    return json_pack("[{s:i, s:I, s:i}]", "containerID", 0, "hostID", (json_int_t)b->userns_base,
-                     "size", (int)IDMAP_SIZE);
+    return json_pack("[{s:i, s:I, s:I}]", "containerID", 0, "hostID", (json_int_t)b->userns_base,
+                     "size", (json_int_t)(b->spec->pod.ids_n ?: IDMAP_SIZE));
 }
 
 static void protect_paths(const struct container_spec *spec, json_t *part)
 {
     const struct pod_options *pod = &spec->pod;
-    const bool given = pod->masked_paths_n + pod->readonly_paths_n > 0;
+    const bool given =
+        pod->masked_paths_n + pod->readonly_paths_n > 0 || *str_or_empty(pod->user_namespace);
     json_t *hidden = bundle_strings(masked, given ? 0 : ARRAY_SIZE(masked));
     json_t *fixed = bundle_strings(read_only, given ? 0 : ARRAY_SIZE(read_only));
-    for (size_t i = 0; options_have_userns(&spec->options) && i < ARRAY_SIZE(masked_userns); i++)
+    for (size_t i = 0; container_owns_userns(spec) && i < ARRAY_SIZE(masked_userns); i++)
         json_array_append_new(hidden, json_string(masked_userns[i]));
     bundle_append(hidden, pod->masked_paths, pod->masked_paths_n);
     bundle_append(fixed, pod->readonly_paths, pod->readonly_paths_n);
@@ -138,7 +141,8 @@ static void protect_paths(const struct container_spec *spec, json_t *part)
 json_t *bundle_linux(const struct bundle *b)
 {
     const struct container_spec *spec = b->spec;
-    json_t *part = json_pack("{s:s, s:o, s:o}", "cgroupsPath", b->cgroup, "namespaces",
+    cleanup_free char *scope = systemd_scope_for_oci(b->cgroup);
+    json_t *part = json_pack("{s:s, s:o, s:o}", "cgroupsPath", scope ?: b->cgroup, "namespaces",
                              namespaces_json(b), "resources", bundle_resources(b));
     if (!part)
         return NULL;

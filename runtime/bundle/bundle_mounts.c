@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
 #include "runtime/bundle/bundle_parts.h"
+#include "runtime/bundle/container_check.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/shim/protocol.h"
 
@@ -77,11 +78,13 @@ static void add_system(const struct bundle *b, size_t i, json_t *mounts)
     const char *shm_dir = b->shm_dir ?: str_or_empty(spec->pod.shm_dir);
     if (*shm_dir && strcmp(target, "/dev/shm") == 0) {
         json_decref(options);
-        add_bind(mounts, shm_dir, target, NULL, false);
+        cleanup_free char *in_tree = str_printf("%s/shm", b->rootfs);
+        add_bind(mounts, *str_or_empty(spec->pod.user_namespace) ? in_tree : shm_dir, target, NULL,
+                 false);
         return;
     }
     /* Only who owns the network namespace may mount a sysfs for it. */
-    if (options_have_userns(&spec->options) && strcmp(target, "/sys") == 0) {
+    if (container_owns_userns(spec) && strcmp(target, "/sys") == 0) {
         json_decref(options);
         static const char *const bind[] = {"rbind", "rprivate", "nosuid", "noexec", "nodev", "ro"};
         add(mounts, target, "bind", "/sys", bundle_strings(bind, ARRAY_SIZE(bind)));

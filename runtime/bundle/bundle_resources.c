@@ -5,6 +5,7 @@
 #include "runtime/bundle/device.h"
 #include "runtime/bundle/machine.h"
 #include "runtime/common/cgroup.h"
+#include "runtime/common/oci_json.h"
 
 #include <string.h>
 
@@ -158,4 +159,14 @@ json_t *bundle_resources(const struct bundle *b)
         json_object_set_new(resources, "hugepageLimits", hugepages_json(pod));
     set_unless_empty(resources, "unified", bundle_pairs(pod->unified, pod->unified_n));
     return resources;
+}
+
+char *bundle_limits_text(const struct container_spec *spec, const struct machine *machine)
+{
+    const struct bundle b = {.spec = spec, .machine = machine};
+    json_auto_t *limits = json_object();
+    set_unless_empty(limits, "memory", memory_json(&b));
+    set_unless_empty(limits, "cpu", cpu_json(&b));
+    set_unless_empty(limits, "unified", bundle_pairs(spec->pod.unified, spec->pod.unified_n));
+    return oci_json_text(limits);
 }

@@ -12,6 +12,7 @@
 
 enum {
     LIST_MAX = 4096,
+    POD_LIST_MAX = 32768, /* the kubelet sets seven variables or more for each Service */
     MOUNTS_MAX = 512,
     TEXT_MAX = 1 << 20,
     HOSTNAME_MAX = 63,
@@ -52,12 +53,13 @@ static int check_lists(const struct container_spec *spec, struct err *err)
     } lists[] = {{"entrypoint", spec->entrypoint, spec->entrypoint_n},
                  {"command", spec->command, spec->command_n},
                  {"env", spec->env, spec->env_n}};
+    const int most = spec->pod.enabled ? POD_LIST_MAX : LIST_MAX;
     for (size_t l = 0; l < ARRAY_SIZE(lists); l++)
         for (size_t i = 0; i < lists[l].n; i++)
-            if (i >= LIST_MAX || strlen(str_or_empty(lists[l].list[i])) > TEXT_MAX)
+            if (i >= (size_t)most || strlen(str_or_empty(lists[l].list[i])) > TEXT_MAX)
                 return err_set(err, ERR_INVALID,
                                "%s: too many entries (limit %d), or an entry is larger than 1 MiB",
-                               lists[l].name, LIST_MAX);
+                               lists[l].name, most);
     for (size_t i = 0; i < spec->env_n; i++) {
         const char *entry = str_or_empty(spec->env[i]);
         if (!strchr(entry, '=') || entry[0] == '=')
@@ -143,7 +145,14 @@ int container_check(const struct container_spec *spec, struct err *err)
         rv = pod_check(spec, err);
     if (spec->pod.enabled && spec->memory_bytes == 0)
         options.memswap_bytes = 0;
+    if (spec->pod.enabled) /* they are numbers, and rootfs_groups() has a higher limit */
+        options.group_add_n = 0;
     /* A pod in the host's UTS namespace still has a name in /etc/hostname. */
     const char *hostname = spec->pod.enabled ? NULL : spec->hostname;
     return rv == 0 ? container_options_check(&options, hostname, spec->memory_bytes, err) : rv;
+}
+
+bool container_owns_userns(const struct container_spec *spec)
+{
+    return options_have_userns(&spec->options) && !*str_or_empty(spec->pod.user_namespace);
 }

@@ -22,6 +22,7 @@ struct container_mount {
     char *base;          /* the host directory that @source is a subpath of, or "" (subpath.h) */
     bool writable_below; /* @read_only does not cover what is mounted below @source */
     bool base_mounted;   /* @base must be a mount point */
+    bool unmapped;       /* in a user namespace, the owners of its files are not shifted */
 } RECORD(container_mount);
 
 /* The settings of one container. container_create() borrows this struct. An empty string means the

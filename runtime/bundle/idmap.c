@@ -101,29 +101,50 @@ int idmap_userns_of(uint32_t base, uint32_t size, int *ret_fd, struct err *err)
     return idmap_userns_with(map, map, ret_fd, err);
 }
 
-int idmap_userns_with(const char *users, const char *groups, int *ret_fd, struct err *err)
+int idmap_holder_start(const char *users, const char *groups, int spaces, pid_t *ret_pid,
+                       struct err *err)
 {
-    /* A child that only waits for its end holds the namespace until it is open. As a bare system
-     * call: nothing of the C library runs in it. */
-    pid_t pid = (pid_t)syscall(SYS_clone, CLONE_NEWUSER | SIGCHLD, NULL, NULL, NULL, 0);
+    /* As a bare system call: nothing of the C library runs in the child. */
+    const pid_t parent = getpid();
+    pid_t pid = (pid_t)syscall(SYS_clone, CLONE_NEWUSER | spaces | SIGCHLD, NULL, NULL, NULL, 0);
     if (pid == 0) {
-        for (;;)
+        syscall(SYS_prctl, PR_SET_PDEATHSIG, SIGKILL);
+        while (syscall(SYS_getppid) == parent)
             syscall(SYS_ppoll, NULL, 0, NULL, NULL, 0);
+        syscall(SYS_exit, 1);
     }
     if (pid < 0)
         return err_errno(err, errno, "create user namespace");
-    cleanup_free char *path = str_printf("/proc/%d/ns/user", (int)pid);
     int rv = write_map(pid, "uid_map", users, err);
     if (rv == 0)
         rv = write_map(pid, "gid_map", groups, err);
-    int fd = rv == 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    if (rv == 0 && fd < 0)
-        rv = err_errno(err, errno, "open %s", path);
+    if (rv < 0)
+        idmap_holder_stop(pid);
+    else
+        *ret_pid = pid;
+    return rv;
+}
+
+void idmap_holder_stop(pid_t pid)
+{
     kill(pid, SIGKILL);
     while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
         ;
-    if (rv == 0)
+}
+
+int idmap_userns_with(const char *users, const char *groups, int *ret_fd, struct err *err)
+{
+    pid_t pid = 0;
+    int rv = idmap_holder_start(users, groups, 0, &pid, err);
+    if (rv < 0)
+        return rv;
+    cleanup_free char *path = str_printf("/proc/%d/ns/user", (int)pid);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        rv = err_errno(err, errno, "open %s", path);
+    else
         *ret_fd = fd;
+    idmap_holder_stop(pid);
     return rv;
 }
 

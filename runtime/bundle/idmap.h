@@ -12,6 +12,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 struct err;
 struct runtime;
@@ -37,6 +38,13 @@ int idmap_userns_of(uint32_t base, uint32_t size, int *ret_fd, struct err *err);
 
 /* The same with the texts for its uid_map and gid_map. */
 int idmap_userns_with(const char *users, const char *groups, int *ret_fd, struct err *err);
+
+/* Start an idle child in a new user namespace with these maps, and in the new namespaces @spaces
+ * (CLONE_NEW* flags), which that one owns. Open them in /proc/PID/ns, and then stop the child on
+ * the same thread. */
+int idmap_holder_start(const char *users, const char *groups, int spaces, pid_t *ret_pid,
+                       struct err *err);
+void idmap_holder_stop(pid_t pid);
 
 /* @path, with the mounts below it if @deep, as a detached mount whose ids are mapped by the user
  * namespace @userns_fd (-1: not mapped). ERR_UNSUPPORTED when its file system cannot do that. */

@@ -26,7 +26,15 @@ struct pod_options {
      * - When the first process exits, all others are killed, even in the host's PID namespace. */
     bool enabled;
     char *cgroup_parent; /* an absolute cgroupfs path; "" means the runtime's parent cgroup */
-    char *cgroup_name;   /* the container's cgroup in cgroup_parent; "" means its ID */
+    /* The container's cgroup in cgroup_parent; "" means its ID. If the name is "PREFIX-NAME.scope",
+     * then cgroup_parent must be a slice, and systemd creates the cgroup. */
+    char *cgroup_name;
+    /* The path of the pod's user namespace, or "". It requires options.userns, and must own the
+     * pod's other namespaces. It maps @ids_n user and group IDs, from 0 on, to the node's IDs from
+     * @first_id on. */
+    char *user_namespace;
+    int64_t first_id;
+    int64_t ids_n;
     /* Paths of the namespaces and the /dev/shm that the container shares with its pod. If a path is
      * "", the container gets a private one, unless its other options say otherwise. */
     char *ipc_namespace;
@@ -38,7 +46,7 @@ struct pod_options {
      */
     char *log_path;
     /* Paths to hide, and paths to make read-only. These lists replace the default lists, unless
-     * both are empty. */
+     * both are empty and the pod has no user namespace. */
     char **masked_paths;
     size_t masked_paths_n;
     char **readonly_paths;

@@ -5,7 +5,9 @@
 #include "runtime/bundle/container_check.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/bundle/cpuset.h"
+#include "runtime/bundle/idmap.h"
 #include "runtime/bundle/machine.h"
+#include "runtime/common/systemd_cgroup.h"
 
 #include <limits.h>
 
@@ -35,7 +37,8 @@ static int check_paths(const struct pod_options *pod, struct err *err)
     } paths[] = {
         {"cgroup_parent:", pod->cgroup_parent}, {"ipc_namespace:", pod->ipc_namespace},
         {"uts_namespace:", pod->uts_namespace}, {"shm_dir:", pod->shm_dir},
-        {"pid_holder:", pod->pid_holder},       {"log_path:", pod->log_path},
+        {"pid_holder:", pod->pid_holder},       {"user_namespace:", pod->user_namespace},
+        {"log_path:", pod->log_path},
     };
     int rv = 0;
     for (size_t i = 0; i < ARRAY_SIZE(paths) && rv == 0; i++)
@@ -46,7 +49,9 @@ static int check_paths(const struct pod_options *pod, struct err *err)
     if (rv == 0 && (strlen(parent) > CGROUP_PARENT_MAX || strstr(parent, "//")))
         rv = err_set(err, ERR_INVALID, "cgroup_parent: invalid path '%.120s'", parent);
     const char *name = str_or_empty(pod->cgroup_name);
-    if (rv == 0 && (strlen(name) > NAME_MAX || strpbrk(name, "/.\n")))
+    cleanup_free char *group = str_printf("%s/%s", parent, name);
+    cleanup_free char *scope = systemd_scope_for_oci(group);
+    if (rv == 0 && (strlen(name) > NAME_MAX || strpbrk(name, scope ? "/:\n" : "/.\n")))
         rv = err_set(err, ERR_INVALID, "cgroup_name: invalid name '%.120s'", name);
     if (rv == 0)
         rv = check_list("masked_paths:", pod->masked_paths, pod->masked_paths_n, err);
@@ -70,7 +75,13 @@ static int check_namespaces(const struct container_spec *spec, struct err *err)
         return err_set(err, ERR_INVALID,
                        "pod: a container cannot use both its pod's %s namespace and another one",
                        twice);
-    if ((pid || ipc || uts || shm) && options_have_userns(o))
+    const bool users = *str_or_empty(pod->user_namespace);
+    if (users && (!options_have_userns(o) || pod->first_id < 0 || pod->ids_n < IDMAP_SIZE ||
+                  pod->ids_n > UINT32_MAX - pod->first_id))
+        return err_set(err, ERR_INVALID,
+                       "pod: user_namespace requires userns, and a valid range of at least %d IDs",
+                       IDMAP_SIZE);
+    if ((pid || ipc || uts || shm) && options_have_userns(o) && !users)
         return err_set(err, ERR_INVALID,
                        "pod: a container with a user namespace cannot share its pod's namespaces");
     return 0;

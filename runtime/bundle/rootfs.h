@@ -16,7 +16,7 @@
 struct err;
 
 enum {
-    ROOTFS_GROUPS_MAX = 64, /* beside its own */
+    ROOTFS_GROUPS_MAX = 1024, /* beside its own */
 };
 
 struct rootfs_user {

@@ -5,6 +5,7 @@
 #include "base/fs/file.h"
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
+#include "runtime/common/systemd_cgroup.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -388,6 +389,9 @@ int cgroup_clear(const struct runtime *rt, const char *group, int timeout_ms, st
     int64_t deadline = clock_boot_ms() + timeout_ms;
     for (int round = 0; exists_anywhere(rt, group); round++) {
         size_t left = cgroup_kill(rt, group, 0);
+        /* If its cgroup vanished, systemd might never notice that the scope has ended. */
+        if (left == 0 && systemd_is_scope(group))
+            return 0;
         for (size_t i = 0; left == 0 && i < rt->cgroup_mounts_n; i++) {
             cleanup_free char *path = str_printf("%s%s", rt->cgroup_mounts[i].path, group);
             walk(AT_FDCWD, path, group, 0, true, 0);

@@ -77,7 +77,7 @@ size_t cgroup_open_procs(const struct runtime *rt, const char *group,
 size_t cgroup_kill(const struct runtime *rt, const char *group, pid_t session);
 
 /* Kill what is in @group until it is empty, at most @timeout_ms, and remove it on all hierarchies.
- * A missing one is fine. */
+ * A missing one is fine. An emptied scope is left for systemd to remove. */
 int cgroup_clear(const struct runtime *rt, const char *group, int timeout_ms, struct err *err);
 
 /* Remove @group where it is empty; nothing else happens. */

@@ -68,7 +68,7 @@ static int check_machine(struct runtime *rt, const struct container_spec *spec, 
                      "namespace",
                      oci->name);
     /* It enters the user namespace before the network's, which is not that one's own. */
-    if (rv == 0 && options_have_userns(&spec->options) && *str_or_empty(spec->netns) &&
+    if (rv == 0 && container_owns_userns(spec) && *str_or_empty(spec->netns) &&
         str_starts(oci->version, "runc "))
         rv = err_set(err, ERR_UNSUPPORTED,
                      "userns: runc cannot exec in a container that has both a user namespace and "
@@ -175,7 +175,7 @@ int container_create(struct runtime *rt, const struct container_spec *spec, stru
         rv = file_remove_tree(fresh, err);
     if (rv == 0 && mkdir(fresh, 0700) < 0)
         rv = err_errno(err, errno, "create directory %s", fresh);
-    if (rv == 0 && options_have_userns(&spec->options))
+    if (rv == 0 && container_owns_userns(spec))
         rv = idmap_lease(rt, fresh, err);
     if (rv < 0)
         return rv;
@@ -199,7 +199,7 @@ bool container_is_damaged(struct runtime *rt, const char *id)
     cleanup_record struct container_record record = {0};
     uint32_t base;
     int rv = container_record_load(rt, id, &record, NULL);
-    if (rv == 0 && options_have_userns(&record.spec.options))
+    if (rv == 0 && container_owns_userns(&record.spec))
         rv = idmap_base(rt, id, &base, NULL);
     return rv == ERR_CORRUPT;
 }

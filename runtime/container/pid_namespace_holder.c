@@ -70,6 +70,7 @@ static int launch(struct runtime *rt, const char *file,
         [SHIM_HOLD_NETWORK] = str_or_empty(namespaces->network),
         [SHIM_HOLD_IPC] = str_or_empty(namespaces->ipc),
         [SHIM_HOLD_UTS] = str_or_empty(namespaces->uts),
+        [SHIM_HOLD_USER] = str_or_empty(namespaces->user),
     };
     int rv = cgroup_make(rt, shims, err);
     if (rv < 0)

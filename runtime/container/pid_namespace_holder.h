@@ -21,6 +21,7 @@ struct pid_holder_namespaces {
     const char *network;
     const char *ipc;
     const char *uts;
+    const char *user; /* it then owns the PID namespace */
 };
 
 /* Start a holder, which writes @file. The file's directory must exist. Returns ERR_EXISTS if the

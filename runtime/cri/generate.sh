@@ -9,8 +9,9 @@ set -e
 out=$2
 command -v protoc-c >/dev/null || { echo "protoc-c is not installed: run 'sudo make deps-cri'" >&2; exit 1; }
 mkdir -p "$out"
-# In GNU C, "linux" is a macro. Field names are not on the wire.
-sed '/gogo/d; s/ \[debug_redact = true\]//; s/ linux = / linux_ = /' "$1" >"$out/api.proto"
+# In GNU C, "linux" is a macro. Field names are not on the wire. Kubernetes 1.33 added the subpath of image volumes.
+sed '/gogo/d; s/ \[debug_redact = true\]//; s/ linux = / linux_ = /
+    /^message Mount {/,/^}/s/^}/    string image_sub_path = 10;\n}/' "$1" >"$out/api.proto"
 protoc-c --proto_path="$out" --c_out="$out" "$out/api.proto"
 {
     echo "#define CRI_DESCRIPTOR_OF(pointer) _Generic((pointer) \\"

@@ -15,7 +15,9 @@
 #include "runtime/cri/image/import.h"
 #include "runtime/cri/methods.h"
 #include "runtime/cri/options.h"
+#include "runtime/cri/pod/cgroup_driver.h"
 #include "runtime/cri/pod/pods.h"
+#include "runtime/cri/stats/cadvisor_labels.h"
 #include "runtime/cri/stats/stats_cache.h"
 #include "runtime/cri/stream/streams.h"
 #include "runtime/runtime.h"
@@ -47,18 +49,23 @@ static int open_parts(struct cri *cri, struct err *err)
     };
     cri->history = cri_history_new();
     int rv = runtime_open(&config, &cri->rt, err);
+    if (rv == 0 && str_equal(options->cgroup_driver, "systemd"))
+        rv = cgroup_driver_check_systemd(cri->rt, err);
     if (rv == 0)
         rv = cri_images_open(cri, err);
     if (rv == 0)
         rv = cri_pods_open(cri, err);
     if (rv == 0)
         rv = cri_streams_open(cri, err);
+    if (rv == 0)
+        cri->labels = cadvisor_labels_start(cri);
     return rv;
 }
 
 /* Also after open_parts() has failed halfway. */
 static void close_parts(struct cri *cri)
 {
+    cadvisor_labels_stop(cri->labels);
     cri_streams_close(cri);
     cri_pods_close(cri);
     cri_history_free(cri->history);

@@ -38,6 +38,11 @@ static const struct setting {
      "Where wherry-shim and wherry-image are (default: beside this binary)"},
     {"cgroup-parent", "CGROUP", "/wherry-cri", TEXT, AT(options.cgroup_parent),
      "The cgroup for shims, and for pods that name no parent"},
+    {"cgroup-driver", "NAME", "auto", TEXT, AT(options.cgroup_driver),
+     "The cgroup driver that the kubelet is told to use: systemd, cgroupfs or auto"},
+    {"cadvisor-socket", "PATH", "off", TEXT, AT(options.cadvisor_socket),
+     "Where to give the kubelet's cAdvisor the labels of containers; it looks for "
+     "/run/crio/crio.sock"},
     {"cni-conf-dir", "DIR", "/etc/cni/net.d", TEXT, AT(options.cni_conf_dir),
      "Where the CNI network configuration is"},
     {"cni-bin-dir", "DIR", "/opt/cni/bin,/usr/lib/cni", LIST, AT(options.cni_bin_dirs),
@@ -76,8 +81,8 @@ void cri_options_help(void)
           "       wherry-cri [--socket PATH] import ARCHIVE...\n"
           "\n"
           "Run the pods of a Kubernetes node. Start the kubelet with\n"
-          "--container-runtime-endpoint=unix:///run/wherry-cri/cri.sock and the cgroup driver\n"
-          "cgroupfs. Containers keep running when wherry-cri stops.\n"
+          "--container-runtime-endpoint=unix:///run/wherry-cri/cri.sock.\n"
+          "Containers keep running when wherry-cri stops.\n"
           "\n"
           "'import' loads OCI or Docker image archives into the running wherry-cri.\n"
           "\n"
@@ -163,6 +168,12 @@ static int finish(struct arena *arena, struct values *values, struct cri_command
         cleanup_free char *self = realpath("/proc/self/exe", NULL);
         options->program_dir = arena_string(arena, self ? dirname(self) : "");
     }
+    const char *driver = options->cgroup_driver;
+    if (!str_equal(driver, "auto") && !str_equal(driver, "systemd") &&
+        !str_equal(driver, "cgroupfs"))
+        return err_set(err, ERR_INVALID,
+                       "--cgroup-driver: invalid value '%.40s': expected systemd, cgroupfs or auto",
+                       driver);
     size_t level = 0;
     while (level < ARRAY_SIZE(levels) && !str_equal(levels[level], values->log_level))
         level++;

@@ -172,9 +172,9 @@ int image_name_bound(struct runtime *rt, const char *bound, const char *name, st
  * last name. */
 int image_remove(struct runtime *rt, const char *ref, char ***ret_names, struct err *err);
 
-/* Delete the image @digest with all its names, or change nothing. Unlike image_remove(), this waits
- * for other work on images, so the image is gone when it returns 0 or ERR_NOTFOUND. @progress may
- * be NULL, or cancel the wait. It fails with ERR_BUSY if a container or service uses the image. */
+/* Take all names off the image @digest. Its content is deleted now, or else with the last container
+ * that uses it. Unlike image_remove(), this waits for other work on images. @progress may be NULL,
+ * or cancel the wait. Returns ERR_NOTFOUND if there is no such image. */
 int image_delete(struct runtime *rt, const char *digest, image_progress_cb progress, void *arg,
                  struct err *err);
 

@@ -187,19 +187,14 @@ int image_delete(struct runtime *rt, const char *digest, image_progress_cb progr
                  struct err *err)
 {
     struct image_listener listener = {.label = "remove", .progress = progress, .arg = arg};
-    struct index_image row;
-    bool gone = false;
+    struct index_image row = {0};
     int rv = image_store_begin(rt, &listener, err);
     if (rv < 0)
         return rv;
-    rv = index_drop(rt->index, digest, &gone, err);
-    if (gone) {
+    if ((rv = index_manifest_find(rt->index, digest, &row, err)) == 0 &&
+        (rv = index_untag(rt->index, digest, err)) == 0)
         image_sweep_garbage(rt, false);
-    } else if (rv == 0 && (rv = index_manifest_find(rt->index, digest, &row, err)) == 0) {
-        rv = err_set(err, ERR_BUSY, "image %.150s is in use: remove its containers first",
-                     row.name ? row.name : digest);
-        free(row.name);
-    }
+    free(row.name);
     image_store_end(rt);
     return rv;
 }

@@ -105,6 +105,27 @@ static int make_mount_point(const char *path, struct err *err)
     return 0;
 }
 
+/* Set up the namespace that this thread is in, mount it at @path, and return to @home. */
+static int finish_new(int home, const char *path, struct err *err)
+{
+    int rc = loopback_up(err);
+    if (rc == 0)
+        rc = free_ports(err);
+    if (rc == 0 && mount(self_path, path, NULL, MS_BIND, NULL) < 0)
+        rc = err_errno(err, errno, "mount a network namespace at %s", path);
+    netns_leave(home);
+    return rc;
+}
+
+int network_netns_adopt(const char *source, const char *path, struct err *err)
+{
+    int home = -1;
+    int rc = make_mount_point(path, err);
+    if (rc < 0 || (rc = netns_enter(source, &home, err)) < 0)
+        return rc;
+    return finish_new(home, path, err);
+}
+
 int network_netns_create(const char *path, struct err *err)
 {
     ino_t inode;
@@ -123,12 +144,7 @@ int network_netns_create(const char *path, struct err *err)
         close(home);
         return rc;
     }
-    if ((rc = loopback_up(err)) == 0)
-        rc = free_ports(err);
-    if (rc == 0 && mount(self_path, path, NULL, MS_BIND, NULL) < 0)
-        rc = err_errno(err, errno, "mount a network namespace at %s", path);
-    netns_leave(home);
-    return rc;
+    return finish_new(home, path, err);
 }
 
 int network_netns_remove(const char *path, struct err *err)

@@ -214,6 +214,9 @@ int network_clear(struct err *err);
  * when it exists. */
 int network_netns_create(const char *path, struct err *err);
 
+/* Like network_netns_create(), but use the new namespace at @source, and make none. */
+int network_netns_adopt(const char *source, const char *path, struct err *err);
+
 /* Unmount and delete @path; the veth goes with the namespace's last process. A missing one is
  * fine. */
 int network_netns_remove(const char *path, struct err *err);

@@ -20,6 +20,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -158,11 +159,34 @@ static void drain(void)
     }
 }
 
+/* The count of the slice that holds the container's scope; 0 if it has no scope. */
+static long long slice_oom_kills(void)
+{
+    const char *file = shim.argv[SHIM_ARG_OOM_FILE], *end = strstr(file, ".scope/");
+    const char *slash = end ? memrchr(file, '/', (size_t)(end - file)) : NULL;
+    char path[SHIM_PATH_MAX];
+    if (!slash)
+        return 0;
+    snprintf(path, sizeof(path), "%.*s%s", (int)(slash - file), file, strchr(end, '/'));
+    return shim_oom_kills(path);
+}
+
+/* systemd removes a scope as soon as it is empty, and its count with it. If it was faster than we
+ * are, a kill in the same pod since the start is taken as the cause of a SIGKILL. */
+static long long oom_kills_at_exit(int code)
+{
+    const char *file = shim.argv[SHIM_ARG_OOM_FILE];
+    const long long kills = shim_oom_kills(file);
+    if (kills > 0 || code != 128 + SIGKILL || access(file, F_OK) == 0)
+        return kills;
+    return slice_oom_kills() > shim.slice_kills;
+}
+
 _Noreturn static void finish(int code)
 {
+    long long kills = oom_kills_at_exit(code);
     shim_kill_leftovers(&shim);
     drain();
-    long long kills = shim_oom_kills(shim.argv[SHIM_ARG_OOM_FILE]);
     shim_record_exit(&shim, code, kills);
     shim.ended = true;
     shim.code = code;
@@ -239,6 +263,7 @@ static void run(char **argv)
         shim_give_up(&shim, "its deadline has passed", 0);
     if (strchr(argv[SHIM_ARG_LOG], SHIM_FLAG_START_OOM))
         shim.node_kills = shim_node_oom_kills();
+    shim.slice_kills = slice_oom_kills();
     shim_log_open(shim.data_fd, shim.run, argv[SHIM_ARG_LOG]);
     shim_begin(&shim, argv[SHIM_ARG_LOG], SHIM_RING_BYTES);
     shim_loop(&shim);

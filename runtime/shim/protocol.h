@@ -110,6 +110,7 @@ enum shim_hold_arg {
     SHIM_HOLD_NETWORK,
     SHIM_HOLD_IPC,
     SHIM_HOLD_UTS,
+    SHIM_HOLD_USER,
     SHIM_HOLD_ARGS,
 };
 

@@ -57,13 +57,12 @@ static void enter(struct shim *shim, const char *path, int kind)
     require(shim, fd >= 0 && setns(fd, kind) == 0, path);
 }
 
-/* This /proc is still the node's, and has the process ID that the node sees. */
-static void write_identity(struct shim *shim, const char *path)
+/* @proc is the node's /proc, which has the process ID that the node sees. */
+static void write_identity(struct shim *shim, int proc, int file)
 {
     char text[1024];
-    require(shim, shim_read_text(AT_FDCWD, "/proc/self/stat", text, sizeof(text)), "read /proc");
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    require(shim, fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text), path);
+    require(shim, shim_read_text(proc, "self/stat", text, sizeof(text)), "read /proc");
+    require(shim, write(file, text, strlen(text)) == (ssize_t)strlen(text), "write its identity");
 }
 
 /* /proc is only a directory that every node has. */
@@ -93,13 +92,22 @@ int shim_hold_main(struct shim *shim, char **argv)
     enter(shim, argv[SHIM_HOLD_NETWORK], CLONE_NEWNET);
     enter(shim, argv[SHIM_HOLD_IPC], CLONE_NEWIPC);
     enter(shim, argv[SHIM_HOLD_UTS], CLONE_NEWUTS);
+    /* In a user namespace, it could neither open these nor make its root. */
+    const char *users = argv[SHIM_HOLD_USER];
+    const int user = *users ? open(users, O_RDONLY | O_CLOEXEC) : -1;
+    const int proc = open("/proc", O_PATH | O_DIRECTORY | O_CLOEXEC);
+    const int file =
+        open(argv[SHIM_HOLD_FILE], O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    require(shim, file >= 0, argv[SHIM_HOLD_FILE]);
+    enter_empty_root(shim, argv[SHIM_HOLD_PROGRAM]);
+    require(shim, !*users || (setns(user, CLONE_NEWUSER) == 0 && setgid(0) == 0 && setuid(0) == 0),
+            users);
     require(shim, unshare(CLONE_NEWPID) == 0, "create PID namespace");
     pid_t pid = fork();
     require(shim, pid >= 0, "fork");
     if (pid > 0)
         return 0;
-    write_identity(shim, argv[SHIM_HOLD_FILE]);
-    enter_empty_root(shim, argv[SHIM_HOLD_PROGRAM]);
+    write_identity(shim, proc, file);
     execve(SHIM_PAUSE_PATH, (char *[]){(char[]){SHIM_PAUSE_PATH}, NULL}, (char *[]){NULL});
     shim_give_up(shim, "start " SHIM_PAUSE_PATH, errno);
 }

@@ -82,7 +82,8 @@ struct shim {
     bool has_input;
     bool logs;
     bool boots;
-    long long node_kills; /* with SHIM_FLAG_START_OOM: shim_node_oom_kills() before the start */
+    long long node_kills;  /* with SHIM_FLAG_START_OOM: shim_node_oom_kills() before the start */
+    long long slice_kills; /* the OOM kills in its systemd slice before the start */
     long long run;
     int state_fd; /* folders */
     int exits_fd;

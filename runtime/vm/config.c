@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Splits a container's config.json into the jail's and the guest's. */
 #include "base/container/vm_options.h"
+#include "runtime/common/systemd_cgroup.h"
 #include "runtime/vm/vm.h"
 
 #include <sys/resource.h>
@@ -186,7 +187,9 @@ json_t *vm_jail_config(json_t *config, const struct vm_jail *jail)
     add_device(part, "/dev/net/tun", TUN_MINOR, 0);
     if (jail->kvm)
         add_device(part, "/dev/kvm", KVM_MINOR, VM_QEMU_UID);
-    return json_pack("{ss, s{ss, sb}, so, so, so, sO*}", "ociVersion", "1.0.0", "root", "path",
-                     jail->root, "readonly", true, "process", jail_process(config), "mounts",
-                     jail_mounts(jail), "linux", part, "hooks", json_object_get(config, "hooks"));
+    return json_pack("{ss, s{ss, sb}, so, so, so, sO*, s{ss}}", "ociVersion", "1.0.0", "root",
+                     "path", jail->root, "readonly", true, "process", jail_process(config),
+                     "mounts", jail_mounts(jail), "linux", part, "hooks",
+                     json_object_get(config, "hooks"), "annotations", SYSTEMD_SUBGROUP_ANNOTATION,
+                     "");
 }

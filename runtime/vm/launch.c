@@ -44,6 +44,7 @@ static int become_crun(const struct vm_args *a, const struct command *more, stru
     add_option(&c, "--root", root);
     add_option(&c, "--log", a->log);
     add_option(&c, "--log-format", a->log ? "json" : NULL);
+    add(&c, a->systemd_cgroup ? "--systemd-cgroup" : NULL);
     add(&c, a->verb);
     add(&c, a->detach ? "--detach" : NULL);
     add(&c, a->force ? "--force" : NULL);

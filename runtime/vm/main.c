@@ -44,6 +44,7 @@ static int parse(int argc, char **argv, struct vm_args *a, struct err *err)
         {"detach", NULL, &a->detach},
         {"force", NULL, &a->force},
         {"emulate", NULL, &a->emulate},
+        {"systemd-cgroup", NULL, &a->systemd_cgroup},
         {"help", NULL, &wants_help},
         {"version", NULL, &wants_version},
     };

@@ -74,6 +74,7 @@ struct vm_args {
     const char *data, *root, *log, *bundle, *pid_file, *console_socket, *process;
     const char *kernel, *modules, *package; /* where 'wherry-vm setup' gets the guest kernel */
     bool detach, force, emulate; /* --detach and --force as in runc; --emulate: KVM is optional */
+    bool systemd_cgroup;         /* --systemd-cgroup, which is passed on to crun */
     const char *verb;            /* the command, such as "run" */
     char **words;                /* the arguments after the options; NULL-terminated */
 };

@@ -17,7 +17,7 @@ vm=build/vm
 log=$vm/$(basename "$0" .sh).log
 pid=
 within=() devices=() # a command that runs QEMU, and more of its options
-cpu=(-accel "tcg,thread=multi" -cpu max -smp 2)
+cpu=(-accel "tcg,thread=multi" -cpu max -smp 2) memory=1024
 if [ "$(dpkg --print-architecture)" != amd64 ]; then
     echo "skip tests/vm: it requires amd64"
     exit 0
@@ -41,7 +41,7 @@ boot() {
     local stage=$1 drive drives=()
     shift
     for drive; do drives+=(-drive "if=virtio,format=raw,$drive"); done
-    "${within[@]}" qemu-system-x86_64 "${devices[@]}" -M q35 "${cpu[@]}" -m 1024 -nodefaults \
+    "${within[@]}" qemu-system-x86_64 "${devices[@]}" -M q35 "${cpu[@]}" -m "$memory" -nodefaults \
         -no-user-config -display none -no-reboot -serial "file:$log.$stage" -kernel "$vm/vmlinuz" \
         -initrd "$vm/initrd.gz" \
         -append "console=ttyS0 quiet no_timer_check mitigations=off cryptomgr.notests panic=-1 stage=$stage" "${drives[@]}" </dev/null &

@@ -30,6 +30,7 @@
 #include "runtime/common/cgroup_move_warmup.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/quota.h"
+#include "runtime/common/systemd_cgroup.h"
 #include "runtime/common/vm_agent_protocol.h"
 #include "runtime/container/container.h"
 #include "runtime/container/container_devices.h"
@@ -344,9 +345,11 @@ static int mount_root(struct start *s, struct err *err)
     /* runc, which is not in the shim's namespace for an exec, wants to see the folder. */
     cleanup_free char *root = str_printf("%s/root", s->rootfs);
     int rv = file_mkdirs(root, 0700, err);
-    if (rv == 0)
+    const bool is_own = container_owns_userns(&s->record.spec);
+    s->base = (uint32_t)s->record.spec.pod.first_id;
+    if (rv == 0 && is_own)
         rv = idmap_base(s->rt, s->id, &s->base, err);
-    if (rv == 0 && *str_or_empty(s->record.spec.netns))
+    if (rv == 0 && is_own && *str_or_empty(s->record.spec.netns))
         rv = userns_set_network(&s->record.spec, err);
     struct userns_tree tree = {.spec = &s->record.spec,
                                .data_dir = s->layer_dir,
@@ -479,7 +482,7 @@ static int launch(struct start *s, int status_fd, struct err *err)
     if (!join)
         *strrchr(groups, '/') = '\0';
     int rv = cgroup_make(s->rt, shims, err);
-    if (rv == 0)
+    if (rv == 0 && !systemd_is_scope(s->group))
         rv = cgroup_make(s->rt, groups, err);
     if (rv < 0)
         return rv;

@@ -10,6 +10,7 @@
 #include "runtime/bundle/machine.h"
 #include "runtime/bundle/pod_options_check.h"
 #include "runtime/common/internal.h"
+#include "runtime/common/systemd_cgroup.h"
 #include "runtime/container/inspect/stats.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/container/oci/vm_guest.h"
@@ -383,6 +384,19 @@ static int check_new(const struct runtime *rt, const struct container_spec *spec
     return pod_check_machine(&machine, spec, err);
 }
 
+/* At its next reload, systemd writes the limits that it knows over those in the cgroup. */
+static int tell_systemd(struct runtime *rt, const char *id, const char *group,
+                        const struct container_spec *spec, struct err *err)
+{
+    if (!systemd_is_scope(group))
+        return 0;
+    struct machine machine;
+    machine_read(rt, &machine);
+    cleanup_free char *limits = bundle_limits_text(spec, &machine);
+    return limits ? oci_update(rt, id, limits, err)
+                  : err_set(err, ERR_INVALID, "a limit is not valid UTF-8");
+}
+
 int container_update(struct runtime *rt, const char *id, unsigned set,
                      const struct container_spec *limits, struct err *err)
 {
@@ -412,12 +426,15 @@ int container_update(struct runtime *rt, const char *id, unsigned set,
         rv = put_weights(rt, id, &spec.options, set, err);
     if (rv == 0 && runs)
         rv = put_unified(rt, group, &spec.pod, err);
+    if (rv == 0 && runs)
+        rv = tell_systemd(rt, id, group, &spec, err);
     if (rv == 0)
         rv = container_record_save(path, &spec, record.image_digest, err);
     if (rv < 0 && runs) {
         update_group(rt, group, &spec, &record.spec, set, NULL);
         put_weights(rt, id, &record.spec.options, set, NULL);
         put_unified(rt, group, &record.spec.pod, NULL);
+        tell_systemd(rt, id, group, &record.spec, NULL);
     }
     return rv < 0 ? err_wrap(err, "update container %s", id) : 0;
 }

@@ -63,13 +63,14 @@ static int attach_source(struct work *w, size_t i, struct err *err)
     const struct container_mount *m = &w->tree->spec->mounts[i];
     cleanup_free char *name = str_printf("mount-%zu", i);
     if (!*str_or_empty(m->base))
-        return attach_mapped(w, m->source, name, true, true, err);
+        return attach_mapped(w, m->source, name, !m->unmapped, true, err);
     cleanup_close int fd = subpath_open(m, err);
     if (fd < 0)
         return fd;
     cleanup_free char *opened = str_printf("/proc/thread-self/fd/%d", fd);
-    return attach_mapped(w, opened, name, true, true, err) < 0 ? err_wrap(err, "%.80s", m->target)
-                                                               : 0;
+    return attach_mapped(w, opened, name, !m->unmapped, true, err) < 0
+               ? err_wrap(err, "%.80s", m->target)
+               : 0;
 }
 
 /* The root as a detached mount: all layers mapped, on a tmpfs that goes again. */
@@ -117,6 +118,9 @@ static int make_tree(struct work *w, int root_fd, struct err *err)
         (rv = attach_mapped(w, etc, "etc", true, false, err)) < 0 ||
         (rv = attach_mapped(w, t->init, "init", false, false, err)) < 0)
         return rv;
+    if (*str_or_empty(t->spec->pod.shm_dir) &&
+        (rv = attach_mapped(w, t->spec->pod.shm_dir, "shm", false, false, err)) < 0)
+        return rv;
     for (size_t i = 0; i < t->spec->mounts_n; i++)
         if ((rv = attach_source(w, i, err)) < 0)
             return rv;
@@ -138,7 +142,10 @@ int userns_mount(const struct userns_tree *tree, int *ret_fd, int *ret_root_fd, 
 {
     cleanup_close int userns_fd = -1;
     pthread_t thread;
-    int rv = idmap_userns(tree->base, &userns_fd, err);
+    const char *of_pod = str_or_empty(tree->spec->pod.user_namespace);
+    if (*of_pod && (userns_fd = open(of_pod, O_RDONLY | O_CLOEXEC)) < 0)
+        return err_errno(err, errno, "userns: open %s", of_pod);
+    int rv = *of_pod ? 0 : idmap_userns(tree->base, &userns_fd, err);
     if (rv < 0)
         return rv;
     struct err why = {0};

@@ -7,6 +7,7 @@
  *     ROOTFS/root      the container's root: its layers and its writable layer, mapped (idmap.h)
  *     ROOTFS/etc       hosts, hostname and resolv.conf, mapped
  *     ROOTFS/init      the program that is process 1 when the spec says so
+ *     ROOTFS/shm       the /dev/shm of its pod, if it has one
  *     ROOTFS/mount-N   what mount number N of the spec mounts, mapped
  *
  * So neither the OCI runtime nor the shim has to know of mapped mounts.

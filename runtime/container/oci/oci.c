@@ -6,6 +6,7 @@
 #include "base/os/process.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/oci_json.h"
+#include "runtime/common/systemd_cgroup.h"
 #include "runtime/image/image.h"
 #include "runtime/shim/protocol.h"
 
@@ -53,6 +54,9 @@ static char **run_argv(const struct runtime *rt, const struct oci_runtime *oci, 
     cleanup_free char *log = str_printf("%s/" SHIM_FILE_OCI_LOG, bundle);
     cleanup_free char *pid_file = str_printf("%s/" SHIM_FILE_PID, bundle);
     char **argv = start_argv(rt, oci, &n, log);
+    cleanup_free char *group = container_group(rt, id);
+    if (systemd_is_scope(group))
+        add(&argv, &n, "--systemd-cgroup");
     add(&argv, &n, "run");
     add(&argv, &n, "--detach");
     add(&argv, &n, "--bundle");

@@ -12,6 +12,7 @@
 
 #include <stddef.h>
 
+struct cadvisor_labels;
 struct cri_history;
 struct cri_pods;
 struct cri_streams;
@@ -20,13 +21,15 @@ struct runtime;
 /* The command-line options. A quoted path or address is the default. Strings are never NULL unless
  * noted; lists are NULL-terminated. */
 struct cri_options {
-    const char *socket;        /* "/run/wherry-cri/cri.sock" */
-    const char *data_dir;      /* "/var/lib/wherry-cri"; shared with the core */
-    const char *run_dir;       /* "/run/wherry-cri"; shared with the core */
-    const char *cgroup_parent; /* "/wherry-cri": for pods that name no parent */
-    const char *program_dir;   /* where wherry-shim and wherry-image are */
-    const char *cni_conf_dir;  /* "/etc/cni/net.d" */
-    char **cni_bin_dirs;       /* "/opt/cni/bin", "/usr/lib/cni" */
+    const char *socket;          /* "/run/wherry-cri/cri.sock" */
+    const char *data_dir;        /* "/var/lib/wherry-cri"; shared with the core */
+    const char *run_dir;         /* "/run/wherry-cri"; shared with the core */
+    const char *cgroup_parent;   /* "/wherry-cri": for pods that name no parent */
+    const char *cgroup_driver;   /* "auto", "systemd" or "cgroupfs": what the kubelet is told */
+    const char *cadvisor_socket; /* "off", or where to serve stats/cadvisor_labels.h */
+    const char *program_dir;     /* where wherry-shim and wherry-image are */
+    const char *cni_conf_dir;    /* "/etc/cni/net.d" */
+    char **cni_bin_dirs;         /* "/opt/cni/bin", "/usr/lib/cni" */
     /* where network namespaces are mounted; NULL means RUN_DIR/netns */
     const char *netns_dir;
     const char *apparmor_profile; /* the default for containers; NULL: the built-in one */
@@ -42,9 +45,10 @@ struct cri_options {
 struct cri {
     struct cri_options options;
     struct runtime *rt;
-    struct cri_pods *pods;       /* the pod sandboxes and containers (pod/) */
-    struct cri_streams *streams; /* the server for exec, attach and port-forward (stream/) */
-    struct cri_history *history; /* cached readings for statistics (stats/) */
+    struct cri_pods *pods;          /* the pod sandboxes and containers (pod/) */
+    struct cri_streams *streams;    /* the server for exec, attach and port-forward (stream/) */
+    struct cadvisor_labels *labels; /* tells cAdvisor about containers (stats/); may be NULL */
+    struct cri_history *history;    /* cached readings for statistics (stats/) */
 };
 
 #endif

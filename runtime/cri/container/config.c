@@ -3,7 +3,9 @@
 
 #include "base/base.h"
 #include "base/fs/path_normalize.h"
+#include "base/text/utf8.h"
 #include "runtime/bundle/container_spec.h"
+#include "runtime/cri/pod/cgroup_driver.h"
 #include "runtime/cri/pod/sandbox_config.h"
 #include "runtime/cri/pod/sandbox_files.h"
 #include "runtime/cri/pod/table.h"
@@ -11,6 +13,8 @@
 #include <limits.h>
 #include <sys/resource.h>
 #include <unistd.h>
+
+#define REPLACEMENT "\xef\xbf\xbd" /* U+FFFD */
 
 enum {
     OPEN_FILES_MAX = 1 << 20, /* with more, programs that close every descriptor seem to hang */
@@ -23,6 +27,20 @@ void container_config_complete(struct arena *arena, CRI(ContainerConfig) *config
     config->linux_ = CRI_OR_EMPTY(arena, config->linux_);
     config->linux_->resources = CRI_OR_EMPTY(arena, config->linux_->resources);
     config->linux_->security_context = CRI_OR_EMPTY(arena, config->linux_->security_context);
+}
+
+/* A Secret may have any bytes, but an OCI bundle is JSON. containerd replaces them in the same way.
+ */
+static char *make_variable(struct arena *arena, const CRI(KeyValue) *variable)
+{
+    char *given = arena_printf(arena, "%s=%s", variable->key, variable->value);
+    char *text = arena_alloc(arena, strlen(REPLACEMENT) * strlen(given) + 1), *end = text;
+    for (const char *p = given; *p;) {
+        const size_t len = utf8_len((const unsigned char *)p);
+        end = len > 0 ? mempcpy(end, p, len) : stpcpy(end, REPLACEMENT);
+        p += len ?: 1;
+    }
+    return text;
 }
 
 static int set_process(const struct spec_draft *d, struct err *err)
@@ -44,7 +62,7 @@ static int set_process(const struct spec_draft *d, struct err *err)
         if (!*variable->key || strchr(variable->key, '='))
             return err_set(err, ERR_INVALID, "invalid environment variable name '%.60s'",
                            variable->key);
-        spec->env[spec->env_n++] = arena_printf(d->arena, "%s=%s", variable->key, variable->value);
+        spec->env[spec->env_n++] = make_variable(d->arena, variable);
     }
     return 0;
 }
@@ -101,6 +119,22 @@ static int join_target(const struct spec_draft *d, const struct sandbox_entry *s
     return 0;
 }
 
+static int set_user_namespace(const struct spec_draft *d, const struct sandbox_entry *sandbox,
+                              const CRI(NamespaceOption) *own, struct err *err)
+{
+    const CRI(UserNamespace) *asked = own->userns_options;
+    if (asked && (d->ids ? !config_maps_as(d->ids, asked->uids, asked->n_uids) : asked->n_uids > 0))
+        return err_set(err, ERR_INVALID,
+                       "a container must have the user namespace of its pod sandbox");
+    if (!d->ids)
+        return 0;
+    d->spec->options.userns = arena_string(d->arena, "auto");
+    d->spec->pod.user_namespace = sandbox_file(d, sandbox, SANDBOX_USER);
+    d->spec->pod.first_id = d->ids->host_id;
+    d->spec->pod.ids_n = d->ids->length;
+    return 0;
+}
+
 /* For a container, the mode POD means whatever its sandbox has. */
 static int set_namespaces(const struct spec_draft *d, const struct sandbox_entry *sandbox,
                           struct err *err)
@@ -112,7 +146,7 @@ static int set_namespaces(const struct spec_draft *d, const struct sandbox_entry
     CRI(NamespaceMode) ipc = own->ipc == CRI_MODE(POD) ? of_pod->ipc : own->ipc;
     struct container_spec *spec = d->spec;
     char *host = arena_string(d->arena, "host");
-    if (config_check_namespaces(own, err) < 0)
+    if (config_check_namespaces(own, err) < 0 || set_user_namespace(d, sandbox, own, err) < 0)
         return err->code;
     if (own->network == CRI_MODE(NODE) && of_pod->network != CRI_MODE(NODE))
         return err_set(err, ERR_INVALID,
@@ -143,7 +177,7 @@ static int set_namespaces(const struct spec_draft *d, const struct sandbox_entry
 
 static void set_hostname(const struct spec_draft *d, const struct cri_sandbox *sandbox)
 {
-    char own[HOST_NAME_MAX] = "";
+    char own[HOST_NAME_MAX + 1] = "";
     if (*sandbox->netns && *sandbox->config->hostname)
         d->spec->hostname = sandbox->config->hostname;
     else if (gethostname(own, sizeof(own)) == 0)
@@ -173,7 +207,7 @@ int container_config_translate(const struct spec_draft *d, const struct containe
     spec->options.runtime = entry->sandbox->runtime;
     spec->pod.enabled = true;
     spec->pod.cgroup_parent = sandbox->cgroup;
-    spec->pod.cgroup_name = arena_string(d->arena, entry->container.id);
+    spec->pod.cgroup_name = cgroup_driver_container_name(d->arena, &entry->container);
     set_hostname(d, sandbox);
     set_open_files(d);
     if (d->isolated)

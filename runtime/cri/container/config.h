@@ -14,6 +14,7 @@
 struct container_entry;
 struct container_spec;
 struct oci_runtime;
+struct sandbox_entry;
 
 /* The inputs of one translation, and the spec that it fills in. */
 struct spec_draft {
@@ -25,6 +26,8 @@ struct spec_draft {
     const char *apparmor_profile; /* the node's default; NULL: the built-in one */
     char *const *image_volumes;   /* the image's VOLUMEs, NULL-terminated; may be NULL */
     const char *volumes_dir;      /* holds the image's volumes; removed with the container */
+    const struct sandbox_entry *sandbox;
+    const CRI(IDMapping) *ids; /* the mapping of the pod's user namespace; NULL if it has none */
     struct container_spec *spec;
 };
 

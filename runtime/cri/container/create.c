@@ -5,12 +5,14 @@
 #include "runtime/container/container.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/cri/container/config.h"
+#include "runtime/cri/container/image_volumes.h"
 #include "runtime/cri/container/lifecycle.h"
 #include "runtime/cri/container/record.h"
 #include "runtime/cri/container/status.h"
 #include "runtime/cri/image/images.h"
 #include "runtime/cri/pod/gvisor_addresses.h"
 #include "runtime/cri/pod/record_file.h"
+#include "runtime/cri/pod/sandbox_files.h"
 #include "runtime/cri/pod/table.h"
 #include "runtime/image/image.h"
 
@@ -82,6 +84,8 @@ static int create(struct cri_call *call, struct container_entry *entry,
                                    sandbox->config->linux_->security_context->privileged,
                                .apparmor_profile = call->cri->options.apparmor_profile,
                                .volumes_dir = arena_printf(call->arena, "%s/volumes", dir),
+                               .sandbox = entry->sandbox,
+                               .ids = sandbox_id_mapping(entry->sandbox),
                                .spec = &spec};
     if (check_ready(entry->sandbox, err) < 0 || check_siblings(entry, err) < 0 ||
         find_image(call->cri, entry, &image, err) < 0 ||
@@ -95,8 +99,11 @@ static int create(struct cri_call *call, struct container_entry *entry,
     int rv = container_create(call->cri->rt, &spec, err);
     if (rv == 0)
         rv = container_config_create_volumes(&draft, err);
-    if (rv < 0) /* it may have failed after the container got its name */
-        container_remove(call->cri->rt, spec.id, &(struct err){0});
+    if (rv == 0)
+        rv = image_volumes_create(call->cri, entry, &spec, err);
+    /* It may have failed after the container got its name. */
+    if (rv < 0 && container_remove(call->cri->rt, spec.id, &(struct err){0}) == 0)
+        image_volumes_release(entry);
     return rv;
 }
 
@@ -146,7 +153,10 @@ int cri_start_container(struct cri_call *call, const CRI(StartContainerRequest) 
         return err->code;
     int rv = sandbox_addresses_restore(entry->sandbox, err);
     if (rv == 0)
+        rv = image_volumes_mount(entry, err);
+    if (rv == 0)
         rv = container_start(call->cri->rt, container->core_id, ONLY_RUN, err);
+    sandbox_files_unmount_images(entry->sandbox);
     if (rv == 0) {
         status_sync(entry);
         return 0;

@@ -7,6 +7,7 @@
 #include "runtime/container/inspect/pod_log.h"
 #include "runtime/container/lifecycle/update.h"
 #include "runtime/cri/container/config.h"
+#include "runtime/cri/container/image_volumes.h"
 #include "runtime/cri/container/record.h"
 #include "runtime/cri/container/status.h"
 #include "runtime/cri/pod/table.h"
@@ -49,9 +50,11 @@ int lifecycle_remove(struct container_entry *entry, struct err *err)
     if (entry->removed)
         return 0;
     int rv = container_remove(runtime_of(entry), entry->container.core_id, err);
-    if (rv == 0)
-        table_remove_container(entry);
-    return rv;
+    if (rv < 0)
+        return rv;
+    image_volumes_release(entry);
+    table_remove_container(entry);
+    return 0;
 }
 
 /* Stop and Remove succeed for a container that is gone: then *@ret_container stays NULL. */

@@ -8,6 +8,8 @@
 #include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/cri/container/config.h"
+#include "runtime/cri/container/image_volumes.h"
+#include "runtime/cri/pod/sandbox_config.h"
 
 #include <errno.h>
 
@@ -21,13 +23,24 @@ static char *clean_target(struct arena *arena, const char *path)
 
 static int check_mount(const struct spec_draft *d, const CRI(Mount) *m, struct err *err)
 {
-    if (m->image && *m->image->image)
-        return err_set(err, ERR_UNSUPPORTED, "image volumes are not supported");
-    if (m->n_uidmappings + m->n_gidmappings > 0)
-        return err_set(err, ERR_UNSUPPORTED, "ID mappings are not supported");
+    const bool is_image = mount_is_image(m);
+    if (is_image && (*m->host_path || m->propagation != PROPAGATION(PRIVATE)))
+        return err_set(err, ERR_INVALID,
+                       "an image volume cannot have a host path or a propagation");
+    if (is_image && !m->readonly)
+        return err_set(err, ERR_INVALID, "an image volume must be read-only");
+    if (*m->image_sub_path == '/' || config_path_ascends(m->image_sub_path))
+        return err_set(err, ERR_INVALID,
+                       "subpath '%.80s' must be relative, and stay inside the image",
+                       m->image_sub_path);
+    if (m->n_uidmappings + m->n_gidmappings > 0 &&
+        !(config_maps_as(d->ids, m->uidmappings, m->n_uidmappings) &&
+          config_maps_as(d->ids, m->gidmappings, m->n_gidmappings)))
+        return err_set(err, ERR_UNSUPPORTED,
+                       "ID mappings of a mount must equal those of the pod's user namespace");
     if (m->selinux_relabel && file_exists("/sys/fs/selinux/enforce"))
         return err_set(err, ERR_UNSUPPORTED, "SELinux relabeling is not supported");
-    if (*m->host_path != '/')
+    if (!is_image && *m->host_path != '/')
         return err_set(err, ERR_INVALID, "host path '%.80s' is not absolute", m->host_path);
     if ((unsigned)m->propagation > PROPAGATION(BIDIRECTIONAL))
         return err_set(err, ERR_INVALID, "unknown propagation %d", (int)m->propagation);
@@ -54,15 +67,23 @@ static int resolve_source(struct arena *arena, const char *path, char **ret_sour
     return 0;
 }
 
-static int add_mount(const struct spec_draft *d, const CRI(Mount) *m, struct err *err)
+static int add_mount(const struct spec_draft *d, size_t i, struct err *err)
 {
+    const CRI(Mount) *m = d->config->mounts[i];
     static const char *const propagations[] = {"rprivate", "rslave", "rshared"};
     struct container_mount *mount = &d->spec->mounts[d->spec->mounts_n++];
     mount->target = clean_target(d->arena, m->container_path);
     mount->read_only = m->readonly;
     mount->writable_below = m->readonly && !m->recursive_read_only;
     mount->propagation = arena_string(d->arena, propagations[m->propagation]);
-    return resolve_source(d->arena, m->host_path, &mount->source, err);
+    /* The kernel cannot shift the owners of an overlay mount. */
+    mount->unmapped = d->ids && (m->n_uidmappings == 0 || mount_is_image(m));
+    if (!mount_is_image(m))
+        return resolve_source(d->arena, m->host_path, &mount->source, err);
+    char *top = image_volumes_mount_point(d->arena, d->sandbox, d->config, i);
+    mount->source = path_resolve_dots(arena_printf(d->arena, "%s/./%s", top, m->image_sub_path));
+    mount->base = str_equal(mount->source, top) ? NULL : top;
+    return 0;
 }
 
 static bool has_target(const struct container_spec *spec, const char *target)
@@ -150,7 +171,7 @@ int container_config_mounts(const struct spec_draft *d, const char *resolv_conf,
     spec->mounts =
         arena_alloc(d->arena, (config->n_mounts + volumes_n + 1) * sizeof(*spec->mounts));
     for (size_t i = 0; i < config->n_mounts; i++)
-        if (add_mount(d, config->mounts[i], err) < 0)
+        if (add_mount(d, i, err) < 0)
             return err_wrap(err, "mount %.80s", config->mounts[i]->container_path);
     add_image_volumes(d, volumes_n);
     /* Its file is in /run, and must not be created in a volume or a directory of the host. */

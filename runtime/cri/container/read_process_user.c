@@ -10,13 +10,18 @@ enum {
     BUNDLE_BYTES_MAX = 16 << 20,
 };
 
-CRI(ContainerUser) *container_user_read(const struct runtime *rt, const char *core_id,
-                                        struct arena *arena)
+bool container_bundle_read(const struct runtime *rt, const char *core_id, struct buf *out)
 {
     cleanup_free char *dir = container_state_dir(rt, core_id);
     cleanup_free char *path = str_printf("%s/config.json", dir);
+    return file_read(path, BUNDLE_BYTES_MAX, out, NULL) == 0 && out->len > 0;
+}
+
+CRI(ContainerUser) *container_user_read(const struct runtime *rt, const char *core_id,
+                                        struct arena *arena)
+{
     cleanup_buf struct buf text = BUF_INIT;
-    if (file_read(path, BUNDLE_BYTES_MAX, &text, NULL) < 0)
+    if (!container_bundle_read(rt, core_id, &text))
         return NULL;
     /* An unlimited rlimit does not fit a JSON integer of jansson. */
     json_auto_t *bundle = json_loadb(text.data, text.len, JSON_DECODE_INT_AS_REAL, NULL);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
 #include "runtime/cri/container/lifecycle.h"
+#include "runtime/cri/container/read_process_user.h"
 #include "runtime/cri/pod/table.h"
 
 enum {
@@ -35,13 +36,17 @@ static void describe_state(struct arena *arena, const struct container_entry *en
     status->resources->linux_ = CRI_CLONE(arena, entry->resources);
 }
 
-static void add_info(struct arena *arena, const struct cri_container *container,
+/* For "crictl inspect". */
+static void add_info(struct cri_call *call, const struct cri_container *container,
                      CRI(ContainerStatusResponse) *response)
 {
+    cleanup_buf struct buf bundle = BUF_INIT;
+    const bool has_bundle = container_bundle_read(call->cri->rt, container->core_id, &bundle);
     const char *text =
-        arena_printf(arena, "{\"pid\":%d,\"sandboxID\":\"%s\"}",
-                     (int)cri_container_status(container).pid, container->sandbox->id);
-    CRI_MAP_PUT(arena, response, info, "info", text);
+        arena_printf(call->arena, "{\"pid\":%d,\"sandboxID\":\"%s\",\"runtimeSpec\":%s}",
+                     (int)cri_container_status(container).pid, container->sandbox->id,
+                     has_bundle ? bundle.data : "null");
+    CRI_MAP_PUT(call->arena, response, info, "info", text);
 }
 
 int cri_report_container(struct cri_call *call, const CRI(ContainerStatusRequest) *request,
@@ -63,7 +68,7 @@ int cri_report_container(struct cri_call *call, const CRI(ContainerStatusRequest
     for (size_t i = 0; i < container->config->n_mounts; i++)
         CRI_APPEND(arena, status, mounts, CRI_CLONE(arena, container->config->mounts[i]));
     if (request->verbose)
-        add_info(arena, container, response);
+        add_info(call, container, response);
     return 0;
 }
 

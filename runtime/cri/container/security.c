@@ -73,19 +73,18 @@ struct capability_list {
     uint64_t named;
 };
 
-static int read_capabilities(char *const *names, size_t n, struct capability_list *list,
-                             struct err *err)
+/* As in containerd, an unknown name neither adds nor takes anything. */
+static struct capability_list read_capabilities(char *const *names, size_t n)
 {
+    struct capability_list list = {0};
     for (size_t i = 0; i < n; i++) {
         int number = capability_number(names[i]);
         if (strcasecmp(names[i], "ALL") == 0 || strcasecmp(names[i], "CAP_ALL") == 0)
-            list->all = true;
-        else if (number < 0)
-            return err_set(err, ERR_INVALID, "unknown capability '%.60s'", names[i]);
-        else
-            list->named |= UINT64_C(1) << number;
+            list.all = true;
+        else if (number >= 0)
+            list.named |= UINT64_C(1) << number;
     }
-    return 0;
+    return list;
 }
 
 static char **name_capabilities(struct arena *arena, struct capability_list list, size_t *ret_n)
@@ -105,14 +104,14 @@ static int set_capabilities(const struct spec_draft *d, const CRI(Capability) *w
                             struct err *err)
 {
     struct container_options *o = &d->spec->options;
-    struct capability_list add = {0}, drop = {0};
     if (!wanted)
         return 0;
     if (wanted->n_add_ambient_capabilities > 0)
         return err_set(err, ERR_UNSUPPORTED, "ambient capabilities are not supported");
-    if (read_capabilities(wanted->add_capabilities, wanted->n_add_capabilities, &add, err) < 0 ||
-        read_capabilities(wanted->drop_capabilities, wanted->n_drop_capabilities, &drop, err) < 0)
-        return ERR_INVALID;
+    struct capability_list add =
+        read_capabilities(wanted->add_capabilities, wanted->n_add_capabilities);
+    struct capability_list drop =
+        read_capabilities(wanted->drop_capabilities, wanted->n_drop_capabilities);
     /* Under Kubernetes dropping wins; the core follows Docker, where adding does. */
     add.all = add.all && !drop.all;
     add.named &= ~drop.named;
@@ -237,6 +236,16 @@ static int check_protected(const struct spec_draft *d, char *const *paths, size_
     return 0;
 }
 
+/* In a user namespace, "privileged" lifts all limits inside it, but gives no devices of the node.
+ */
+static void set_privileged_user(const struct spec_draft *d)
+{
+    struct container_options *o = &d->spec->options;
+    o->cap_add = name_capabilities(d->arena, (struct capability_list){.all = true}, &o->cap_add_n);
+    o->seccomp = arena_string(d->arena, "unconfined");
+    o->apparmor = arena_string(d->arena, APPARMOR_UNCONFINED);
+}
+
 int container_config_security(const struct spec_draft *d, struct err *err)
 {
     const CRI(LinuxContainerSecurityContext) *s = d->config->linux_->security_context;
@@ -244,7 +253,9 @@ int container_config_security(const struct spec_draft *d, struct err *err)
     if (s->privileged && !d->may_be_privileged)
         return err_set(err, ERR_INVALID, "a privileged container requires a privileged sandbox");
     spec->read_only = s->readonly_rootfs;
-    spec->options.privileged = s->privileged;
+    spec->options.privileged = s->privileged && !d->ids;
+    if (s->privileged && d->ids)
+        set_privileged_user(d);
     spec->options.no_new_privileges = s->no_new_privs;
     if (set_user(d, s, err) < 0 || set_groups(d, s, err) < 0)
         return err->code;

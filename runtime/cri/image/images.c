@@ -2,11 +2,17 @@
 #include "runtime/cri/image/images.h"
 
 #include "base/base.h"
+#include "base/fs/file.h"
 #include "base/log.h"
 #include "base/time/clock.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
 #include "runtime/image/image_disk_usage.h"
+#include "runtime/image/image_store.h"
+
+enum {
+    CONFIG_BYTES_MAX = 4 << 20,
+};
 
 /* The name in @spec, which may be NULL. */
 static const char *name_in(const CRI(ImageSpec) *spec)
@@ -114,7 +120,7 @@ static int describe_one(struct cri_call *call, const char *ref, CRI(Image) **ret
     rv = image_list(call->cri->rt, &rows, &n, err);
     while (first < n && strcmp(rows[first].digest, found.digest) != 0)
         first++;
-    if (first < n) {
+    if (first < n && *rows[first].name) {
         bool whole;
         CRI(Image) *image = describe(call, rows + first, n - first, &whole);
         *ret_image = whole ? image : NULL;
@@ -150,17 +156,34 @@ int cri_list_images(struct cri_call *call, const CRI(ListImagesRequest) *request
         return rv;
     for (size_t i = 0; i < n; i++) {
         bool whole; /* damaged ones are listed too, so that the kubelet can remove them */
-        if (!is_listed(response, rows[i].digest))
+        if (*rows[i].name && !is_listed(response, rows[i].digest))
             CRI_APPEND(call->arena, response, images, describe(call, rows + i, n - i, &whole));
     }
     image_list_free(rows, n);
     return 0;
 }
 
+/* For "crictl inspecti". The config was checked to be JSON when the image arrived. */
+static void add_info(struct cri_call *call, CRI(ImageStatusResponse) *response)
+{
+    struct image image = {0};
+    cleanup_buf struct buf config = BUF_INIT;
+    if (image_find(call->cri->rt, response->image->id, &image, NULL) < 0)
+        return;
+    cleanup_free char *path = image_store_blob_path(call->cri->rt, image.config_digest);
+    if (file_read(path, CONFIG_BYTES_MAX, &config, NULL) == 0)
+        CRI_MAP_PUT(call->arena, response, info, "info",
+                    arena_printf(call->arena, "{\"imageSpec\":%s}", config.data));
+    image_release(&image);
+}
+
 int cri_image_status(struct cri_call *call, const CRI(ImageStatusRequest) *request,
                      CRI(ImageStatusResponse) *response, struct err *err)
 {
-    return describe_one(call, name_in(request->image), &response->image, err);
+    int rv = describe_one(call, name_in(request->image), &response->image, err);
+    if (response->image && request->verbose)
+        add_info(call, response);
+    return rv;
 }
 
 /* --- disk space ------------------------------------------------------------------------------- */

@@ -2,8 +2,9 @@
 /*
  * images - the CRI's ImageService on top of Wherry's image store (runtime/image/image.h).
  *
- * An image's id is the digest of its manifest. An image is in use while any container, running or
- * not, is based on it. The kubelet decides when to remove unused images. Any thread.
+ * An image's id is the digest of its manifest. An image that has lost all its names is kept only
+ * for its containers, and is not reported. The kubelet decides when to remove unused images. Any
+ * thread.
  */
 #ifndef WHERRY_RUNTIME_CRI_IMAGE_IMAGES_H
 #define WHERRY_RUNTIME_CRI_IMAGE_IMAGES_H
@@ -45,8 +46,8 @@ int cri_image_status(struct cri_call *call, const CRI(ImageStatusRequest) *reque
 int cri_pull_image(struct cri_call *call, const CRI(PullImageRequest) *request,
                    CRI(PullImageResponse) *response, struct err *err);
 
-/* RemoveImage: remove an image with all its names. A missing image is not an error. Returns
- * ERR_BUSY if the image is in use. */
+/* RemoveImage: remove an image with all its names. If containers use it, its files go with the last
+ * of them. A missing image is not an error. */
 int cri_remove_image(struct cri_call *call, const CRI(RemoveImageRequest) *request,
                      CRI(RemoveImageResponse) *response, struct err *err);
 

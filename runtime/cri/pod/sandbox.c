@@ -5,10 +5,12 @@
 #include "base/fs/file.h"
 #include "base/log.h"
 #include "runtime/common/cgroup.h"
+#include "runtime/common/systemd_cgroup.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/cri/cni/cni.h"
 #include "runtime/cri/cni/cni_config.h"
 #include "runtime/cri/container/lifecycle.h"
+#include "runtime/cri/pod/cgroup_driver.h"
 #include "runtime/cri/pod/gvisor_addresses.h"
 #include "runtime/cri/pod/record_file.h"
 #include "runtime/cri/pod/sandbox_config.h"
@@ -151,6 +153,11 @@ static int choose_runtime(struct sandbox_entry *entry, struct err *err)
 static void choose_cgroup(struct sandbox_entry *entry)
 {
     struct cri_sandbox *s = &entry->sandbox;
+    cleanup_free char *slice = systemd_slice_cgroup(s->config->linux_->cgroup_parent);
+    if (slice) { /* systemd creates it if the kubelet has not */
+        s->cgroup = arena_string(&entry->arena, slice);
+        return;
+    }
     s->cgroup = s->config->linux_->cgroup_parent;
     if (!*s->cgroup)
         s->cgroup =
@@ -218,6 +225,9 @@ int cri_run_pod_sandbox(struct cri_call *call, const CRI(RunPodSandboxRequest) *
     s->handler = arena_string(&entry->arena, request->runtime_handler);
     s->created_ns = stored_now_ns();
     if (sandbox_config_check(s->config, err) < 0 || choose_runtime(entry, err) < 0)
+        return err->code;
+    if (systemd_is_slice(s->config->linux_->cgroup_parent) &&
+        cgroup_driver_check_systemd(call->cri->rt, err) < 0)
         return err->code;
     choose_cgroup(entry);
     SCOPED_LOCK(&entry->busy);

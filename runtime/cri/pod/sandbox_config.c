@@ -2,12 +2,15 @@
 #include "runtime/cri/pod/sandbox_config.h"
 
 #include "base/base.h"
+#include "base/fs/file.h"
+#include "runtime/bundle/idmap.h"
+#include "runtime/common/systemd_cgroup.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
 
 enum {
-    HOSTNAME_BYTES_MAX = 63,
+    HOSTNAME_BYTES_MAX = 64,
     PATH_BYTES_MAX = 2048,
     PORT_MAX = 65535,
 };
@@ -43,8 +46,8 @@ bool config_path_ascends(const char *path)
 
 char *sandbox_config_sysctl_file(const char *name)
 {
-    static const char *const namespaced[] = {"net/", "fs/mqueue/", "kernel/msg", "kernel/shm",
-                                             "kernel/sem"};
+    static const char *const namespaced[] = {"net/",       "fs/mqueue/", "kernel/msg",
+                                             "kernel/shm", "kernel/sem", SYSCTL_DOMAINNAME};
     cleanup_free char *file = str_copy(name);
     if (name[strcspn(name, "./")] == '.')
         for (char *c = file; *c; c++)
@@ -72,6 +75,41 @@ void sandbox_config_resolv_conf(const CRI(PodSandboxConfig) *config, struct buf 
                    i + 1 == dns->n_options ? "\n" : "");
 }
 
+const CRI(IDMapping) *config_id_mapping(const CRI(NamespaceOption) *options)
+{
+    const CRI(UserNamespace) *users = options ? options->userns_options : NULL;
+    return users && users->mode == CRI_MODE(POD) && users->n_uids > 0 ? users->uids[0] : NULL;
+}
+
+bool config_maps_as(const CRI(IDMapping) *wanted, CRI(IDMapping) *const *list, size_t n)
+{
+    return wanted && n == 1 && list[0]->container_id == wanted->container_id &&
+           list[0]->host_id == wanted->host_id && list[0]->length == wanted->length;
+}
+
+static int check_users(const CRI(NamespaceOption) *options, struct err *err)
+{
+    const CRI(UserNamespace) *users = options->userns_options;
+    const CRI(IDMapping) *ids = config_id_mapping(options);
+    if (!users || (users->mode == CRI_MODE(NODE) && users->n_uids + users->n_gids == 0))
+        return 0;
+    if (!ids)
+        return err_set(err, ERR_INVALID,
+                       "the user namespace mode must be POD with ID mappings, or NODE without");
+    if (users->n_uids > 1 || !config_maps_as(ids, users->gids, users->n_gids) ||
+        ids->container_id != 0 || ids->length < IDMAP_SIZE ||
+        ids->length > UINT32_MAX - ids->host_id)
+        return err_set(err, ERR_INVALID,
+                       "a user namespace requires one mapping of at least %d IDs from 0 on, the "
+                       "same for users and groups",
+                       IDMAP_SIZE);
+    if (options->network == CRI_MODE(NODE) || options->pid == CRI_MODE(NODE) ||
+        options->ipc == CRI_MODE(NODE))
+        return err_set(err, ERR_INVALID,
+                       "hostUsers: false cannot be combined with hostNetwork, hostPID or hostIPC");
+    return 0;
+}
+
 int config_check_namespaces(const CRI(NamespaceOption) *options, struct err *err)
 {
     if (!options)
@@ -82,11 +120,7 @@ int config_check_namespaces(const CRI(NamespaceOption) *options, struct err *err
         return err_set(err, ERR_INVALID, "the IPC namespace mode must be POD, CONTAINER or NODE");
     if ((unsigned)options->pid > CRI_MODE(TARGET))
         return err_set(err, ERR_INVALID, "unknown PID namespace mode %d", (int)options->pid);
-    const CRI(UserNamespace) *users = options->userns_options;
-    if (users && (users->mode != CRI_MODE(NODE) || users->n_uids + users->n_gids > 0))
-        return err_set(err, ERR_UNSUPPORTED,
-                       "user namespaces are not supported; remove hostUsers: false from the pod");
-    return 0;
+    return check_users(options, err);
 }
 
 int config_check_selinux(const CRI(SELinuxOption) *selinux, struct err *err)
@@ -94,6 +128,8 @@ int config_check_selinux(const CRI(SELinuxOption) *selinux, struct err *err)
     /* These types ask for no confinement, which is what every container has. */
     if (!selinux || str_equal(selinux->type, "spc_t") || str_equal(selinux->type, "unconfined_t") ||
         !(*selinux->user || *selinux->role || *selinux->type || *selinux->level))
+        return 0;
+    if (!file_exists("/sys/fs/selinux/enforce")) /* then labels mean nothing on any runtime */
         return 0;
     return err_set(err, ERR_UNSUPPORTED,
                    "SELinux labels are not supported; remove seLinuxOptions from the pod");
@@ -119,11 +155,12 @@ static int check_names(const CRI(PodSandboxConfig) *config, struct err *err)
 
 static int check_cgroup(const char *parent, struct err *err)
 {
-    if (str_ends(parent, ".slice") || str_ends(parent, ".slice/"))
-        return err_set(err, ERR_UNSUPPORTED,
-                       "the systemd cgroup driver is not supported (cgroup parent %.80s); set "
-                       "cgroupDriver: cgroupfs in the kubelet's configuration",
-                       parent);
+    if (systemd_is_slice(parent)) {
+        cleanup_free char *group = systemd_slice_cgroup(parent);
+        return group ? 0
+                     : err_set(err, ERR_INVALID,
+                               "cgroup_parent '%.80s' is not a valid systemd slice", parent);
+    }
     cleanup_free char *closed = str_printf("%s/", parent);
     if (*parent &&
         (*parent != '/' || strstr(closed, "//") || strstr(closed, "/./") ||
@@ -176,11 +213,12 @@ static int check_sysctls(const CRI(PodSandboxConfig) *config, struct err *err)
         const char *name = config->linux_->sysctls[i]->key;
         cleanup_free char *file = sandbox_config_sysctl_file(name);
         if (!file)
-            return err_set(err, ERR_INVALID,
-                           "cannot set sysctl '%.80s': it belongs to neither the network nor the "
-                           "IPC namespace",
-                           name);
-        bool network = str_starts(file, "net/");
+            return err_set(
+                err, ERR_INVALID,
+                "cannot set sysctl '%.80s': it would affect the whole node, and not only the pod",
+                name);
+        /* A pod has a UTS namespace if it has a network namespace. */
+        bool network = str_starts(file, "net/") || str_equal(file, SYSCTL_DOMAINNAME);
         if ((network ? options->network : options->ipc) != CRI_MODE(POD))
             return err_set(err, ERR_INVALID, "cannot set sysctl %.80s in a pod that uses %s", name,
                            network ? "hostNetwork" : "hostIPC");
@@ -214,6 +252,7 @@ int sandbox_config_check_isolated(const CRI(PodSandboxConfig) *config, const cha
     const char *setting = options->network == CRI_MODE(NODE)             ? "hostNetwork"
                           : options->pid == CRI_MODE(NODE)               ? "hostPID"
                           : options->ipc == CRI_MODE(NODE)               ? "hostIPC"
+                          : config_id_mapping(options)                   ? "hostUsers: false"
                           : config->linux_->security_context->privileged ? "privileged containers"
                           : !vm && config->linux_->n_sysctls > 0         ? "sysctls"
                                                                          : NULL;

@@ -10,6 +10,8 @@
 #ifndef WHERRY_RUNTIME_CRI_POD_SANDBOX_FILES_H
 #define WHERRY_RUNTIME_CRI_POD_SANDBOX_FILES_H
 
+#include "runtime/cri/common/message.h"
+
 #include <stdbool.h>
 
 struct err;
@@ -18,6 +20,8 @@ struct sandbox_entry;
 /* The names of the files in a sandbox's directory. */
 #define SANDBOX_IPC        "ipc"
 #define SANDBOX_UTS        "uts"
+#define SANDBOX_USER       "user"
+#define SANDBOX_IMAGES     "images" /* mount points for container/image_volumes.h */
 #define SANDBOX_SHM        "shm"
 #define SANDBOX_PID_HOLDER "pid-holder"
 #define SANDBOX_CNI_LOCK   "cni.lock"
@@ -27,6 +31,12 @@ struct sandbox_entry;
 bool sandbox_shares_ipc(const struct sandbox_entry *entry);
 bool sandbox_shares_uts(const struct sandbox_entry *entry);
 bool sandbox_shares_pid(const struct sandbox_entry *entry);
+
+/* Return the ID mapping of the sandbox's user namespace, or NULL if it has none. */
+const CRI(IDMapping) *sandbox_id_mapping(const struct sandbox_entry *entry);
+
+/* Unmount whatever is mounted on the numbered directories in SANDBOX_IMAGES. */
+void sandbox_files_unmount_images(const struct sandbox_entry *entry);
 
 /* Return the path of the sandbox's resolv.conf, which the caller frees. Containers can write to
  * this file, so it is kept in the data directory, where they cannot fill up the node's /run. */

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The CRI calls PodSandboxStatus and ListPodSandbox (sandbox.h). */
 #include "base/base.h"
+#include "runtime/container/pid_namespace_holder.h"
 #include "runtime/cri/pod/sandbox.h"
 #include "runtime/cri/pod/sandbox_config.h"
+#include "runtime/cri/pod/sandbox_files.h"
 #include "runtime/cri/pod/table.h"
 
 static CRI(PodSandboxState) state_of(const struct cri_sandbox *sandbox)
@@ -35,11 +37,49 @@ static void describe_network(struct arena *arena, const struct sandbox_entry *en
     }
 }
 
-static void add_info(struct arena *arena, const struct sandbox_entry *entry,
+/* A pod has no process of its own, so name one that is in its namespaces. */
+static pid_t find_process(const struct sandbox_entry *entry)
+{
+    cleanup_free char *holder = str_printf("%s/" SANDBOX_PID_HOLDER, entry->dir);
+    struct cri_container **list = table_containers_of(entry);
+    pid_t pid = pid_holder_pid(holder);
+    for (size_t i = 0; list[i] && pid == 0; i++) {
+        const struct cri_container_status status = cri_container_status(list[i]);
+        pid = status.state == CRI_RUNNING ? status.pid : 0;
+    }
+    cri_container_list_free(list);
+    return pid;
+}
+
+static json_t *list_namespaces(const struct sandbox_entry *entry)
+{
+    const struct {
+        const char *name;
+        bool is_shared;
+    } kinds[] = {{SANDBOX_IPC, sandbox_shares_ipc(entry)},
+                 {SANDBOX_UTS, sandbox_shares_uts(entry)},
+                 {SANDBOX_USER, sandbox_id_mapping(entry) != NULL}};
+    json_t *list = json_array();
+    if (*entry->sandbox.netns)
+        json_array_append_new(
+            list, json_pack("{s:s, s:s}", "type", "network", "path", entry->sandbox.netns));
+    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+        if (kinds[i].is_shared)
+            json_array_append_new(list, json_pack("{s:s, s:s++}", "type", kinds[i].name, "path",
+                                                  entry->dir, "/", kinds[i].name));
+    return list;
+}
+
+/* For "crictl inspectp", at the places where containerd has the same facts. */
+static void add_info(struct arena *arena, struct sandbox_entry *entry,
                      CRI(PodSandboxStatusResponse) *response)
 {
-    json_auto_t *info = json_pack("{s:s, s:s, s:s}", "netNamespace", entry->sandbox.netns, "cgroup",
-                                  entry->sandbox.cgroup, "ociRuntime", entry->runtime);
+    SCOPED_LOCK(&entry->busy);
+    json_auto_t *info =
+        json_pack("{s:s, s:s, s:s, s:i, s:O*, s:{s:{s:o}}}", "netNamespace", entry->sandbox.netns,
+                  "cgroup", entry->sandbox.cgroup, "ociRuntime", entry->runtime, "pid",
+                  (int)find_process(entry), "cniResult", json_object_get(entry->network, "result"),
+                  "runtimeSpec", "linux", "namespaces", list_namespaces(entry));
     cleanup_free char *text = json_dumps(info, JSON_COMPACT);
     CRI_MAP_PUT(arena, response, info, "info", text);
 }

@@ -3,8 +3,11 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "base/os/user_namespace.h"
 #include "node/node.h"
+#include "runtime/bundle/machine.h"
 #include "runtime/container/oci/oci.h"
+#include "runtime/cri/pod/cgroup_driver.h"
 #include "runtime/cri/pod/pods.h"
 #include "runtime/runtime.h"
 
@@ -34,14 +37,17 @@ static void add_condition(struct arena *arena, CRI(RuntimeStatus) *status, char 
     }
 }
 
-static void add_handler(struct cri_call *call, CRI(StatusResponse) *response, const char *name)
+static void add_handler(struct cri_call *call, CRI(StatusResponse) *response, const char *name,
+                        bool has_userns)
 {
     CRI(RuntimeHandler) *handler = CRI_ADD(call->arena, response, runtime_handlers);
     handler->name = arena_string(call->arena, name);
     CRI_SET(call->arena, handler->features);
     const struct oci_runtime *oci; /* it is known to work, so this does not wait for a trial */
-    if (oci_find(call->cri->rt, *name ? name : NULL, &oci, NULL) == 0)
-        handler->features->recursive_read_only_mounts = oci->rro;
+    if (oci_find(call->cri->rt, *name ? name : NULL, &oci, NULL) < 0)
+        return;
+    handler->features->recursive_read_only_mounts = oci->rro;
+    handler->features->user_namespaces = has_userns && !oci_isolates(oci);
 }
 
 /* For "crictl info". */
@@ -58,7 +64,8 @@ static void add_info(struct cri_call *call, CRI(StatusResponse) *response,
     json_auto_t *config =
         json_pack("{ss ss ss ss ss so}", "dataDir", cri->options.data_dir, "runDir",
                   cri->options.run_dir, "cniConfDir", cri->options.cni_conf_dir, "cgroupDriver",
-                  "cgroupfs", "cgroups", runtime_cgroup_mode(cri->rt), "runtimeClasses", classes);
+                  cgroup_driver_is_systemd(cri) ? "systemd" : "cgroupfs", "cgroups",
+                  runtime_cgroup_mode(cri->rt), "runtimeClasses", classes);
     cleanup_free char *text = json_dumps(config, JSON_COMPACT);
     if (text)
         CRI_MAP_PUT(call->arena, response, info, "config", text);
@@ -80,10 +87,13 @@ int cri_status(struct cri_call *call, const CRI(StatusRequest) *request,
     struct runtime_oci *runtimes;
     size_t n;
     runtime_oci_list(call->cri->rt, &runtimes, &n);
-    add_handler(call, response, "");
+    struct machine machine;
+    machine_read(call->cri->rt, &machine);
+    const bool has_userns = machine.has_userns && !user_namespace_is_nested();
+    add_handler(call, response, "", has_userns);
     for (size_t i = 0; i < n; i++)
         if (runtimes[i].works)
-            add_handler(call, response, runtimes[i].name);
+            add_handler(call, response, runtimes[i].name, has_userns);
     if (request->verbose)
         add_info(call, response, runtimes, n);
     runtime_oci_list_free(runtimes, n);
@@ -95,7 +105,9 @@ int cri_runtime_config(struct cri_call *call, const CRI(RuntimeConfigRequest) *r
 {
     (void)request, (void)err;
     CRI_SET(call->arena, response->linux_);
-    response->linux_->cgroup_driver = CRI_ENUM(CGROUP_DRIVER, CGROUPFS);
+    response->linux_->cgroup_driver = cgroup_driver_is_systemd(call->cri)
+                                          ? CRI_ENUM(CGROUP_DRIVER, SYSTEMD)
+                                          : CRI_ENUM(CGROUP_DRIVER, CGROUPFS);
     return 0;
 }
 

@@ -218,6 +218,9 @@ int index_name_remove(struct index *index, const char *name, struct err *err);
 /* Take all names off the manifest @digest if nobody holds or needs it: *@ret_gone. */
 int index_drop(struct index *index, const char *digest, bool *ret_gone, struct err *err);
 
+/* Take all names off the manifest @digest, even if containers hold it. */
+int index_untag(struct index *index, const char *digest, struct err *err);
+
 /* Note that @holder uses manifest @digest; one manifest a holder. ERR_NOTFOUND. */
 int index_hold(struct index *index, const char *holder, const char *digest, int64_t now_ms,
                struct err *err);

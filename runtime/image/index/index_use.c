@@ -113,6 +113,12 @@ int index_drop(struct index *index, const char *digest, bool *ret_gone, struct e
     return rv;
 }
 
+int index_untag(struct index *index, const char *digest, struct err *err)
+{
+    LOCK_INDEX(index);
+    return INDEX_RUN(index, err, "DELETE FROM name WHERE digest=?", "s", digest);
+}
+
 static int touch(struct index *index, const char *holder, int64_t now_ms, struct err *err)
 {
     return INDEX_RUN(index, err,

@@ -17,18 +17,7 @@ type -P kubeadm kube-controller-manager kube-scheduler >/dev/null || { trap - EX
 version=$(kubeadm version -o short)
 
 import_control_plane() {
-    # shellcheck disable=SC2034 # for pack.sh
-    local out=$KUBE_DIR work=$KUBE_DIR/tmp program
-    # shellcheck source=/dev/null
-    . "$top/deploy/demo/pack.sh"
-    for program in kube-apiserver kube-controller-manager kube-scheduler; do
-        install -D "$(type -P "$program")" "$work/root/bin/$program"
-        { ldd "$work/root/bin/$program"; readelf -p .interp "$work/root/bin/$program"; } 2>/dev/null | grep -o '/[^ ]*' |
-            xargs -r cp -L --parents -t "$work/root"
-        tar_layer "$work/root" "$work/layer"
-        REFERENCE=lab/$program:$version pack "$program" '{"Env":["PATH=/bin"]}' "$work/layer:none" &&
-            kube_in "$KUBE_CRI" import "$program.tar" && rm -r "$work/root" "$work/layer" "$out/$program.tar" || return 1
-    done
+    pack_control_plane "$KUBE_DIR" && kube_in "$KUBE_CRI" import kube-{apiserver,controller-manager,scheduler}.tar && rm "$KUBE_DIR"/kube-*.tar
 }
 test_case "images of the control plane are imported" import_control_plane
 

@@ -77,8 +77,12 @@ static void cgroup_parents(void **state)
                  {"kubepods", ERR_INVALID},
                  {"/", ERR_INVALID},
                  {"/a/../..", ERR_INVALID},
-                 {"kubepods-pod1.slice", ERR_UNSUPPORTED},
-                 {"/kubepods.slice/kubepods-pod1.slice", ERR_UNSUPPORTED}};
+                 {"kubepods-pod1.slice", 0},
+                 {"/kubepods.slice/kubepods-pod1.slice", 0},
+                 {"kubepods--pod1.slice", ERR_INVALID},
+                 {"kubepods-.slice", ERR_INVALID},
+                 {"-.slice", ERR_INVALID},
+                 {"a:b.slice", ERR_INVALID}};
     CRI(PodSandboxConfig) *config = new_pod();
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         config->linux_->cgroup_parent = cases[i].parent;

@@ -875,7 +875,8 @@ static void held_images_stay(void **state)
     image_release(&image);
     assert_int_equal(image_remove(&f->rt, digest, NULL, &f->err), ERR_BUSY);
     assert_non_null(strstr(f->err.msg, "already untagged"));
-    assert_int_equal(image_delete(&f->rt, digest, NULL, NULL, &f->err), ERR_BUSY);
+    assert_int_equal(image_delete(&f->rt, digest, NULL, NULL, &f->err), 0);
+    assert_int_equal(count(f, "images/layers"), 2);
     assert_int_equal(image_unhold(&f->rt, "c1", &f->err), 0);
     assert_int_equal(count(f, "images/layers"), 1);
     assert_int_equal(image_find(&f->rt, digest, &image, &f->err), ERR_NOTFOUND);

@@ -154,12 +154,50 @@ def security_settings_that_cannot_be_applied_are_refused():
     if not os.path.exists("/sys/kernel/security/apparmor") and not os.path.exists("/sys/module/apparmor"):
         refused("UNIMPLEMENTED", "AppArmor support", security={"apparmor": {"profile_type": "RuntimeDefault"}})
         refused("UNIMPLEMENTED", "AppArmor", security={"apparmor": {"profile_type": "Localhost", "localhost_ref": "mine"}})
-    refused("UNIMPLEMENTED", "SELinux", security={"selinux_options": {"type": "container_t"}})
     refused("UNIMPLEMENTED", "ambient", security={"capabilities": {"add_ambient_capabilities": ["CHOWN"]}})
-    refused("INVALID_ARGUMENT", "unknown capability", security={"capabilities": {"drop_capabilities": ["FLY"]}})
-    refused("UNIMPLEMENTED", "image volumes", mounts=[{"container_path": "/x", "image": {"image": BUSYBOX}}])
     refused("UNIMPLEMENTED", "ID mappings", mounts=[mount(DIR, "/x", uidMappings=[{"length": 1}])])
     refused("INVALID_ARGUMENT", "must stay inside the pod's log directory", log_path="../other/0.log")
+
+
+@case
+def harmless_oddities_are_accepted_as_by_containerd():
+    same(process_status("CapEff", capabilities={"drop_capabilities": ["NET_BIND"], "add_capabilities": ["FLY"]}), ["00000000a80425fb"])
+    same(len(process_status("Groups", supplemental_groups=range(1, 101))[0].split()), 101)
+    same(output("env | grep -c ^V", envs=[{"key": f"V{i}", "value": "x"} for i in range(5000)]), "5000")
+    label = {"selinux_options": {"type": "container_t", "level": "s0:c123,c456"}}
+    if os.path.exists("/sys/fs/selinux/enforce"):
+        refused("UNIMPLEMENTED", "SELinux", security=label)
+    else:
+        same(output("echo runs", security=label), "runs")
+    named = node.pod(hostname="h" * 64, linux={"sysctls": {"kernel.domainname": "example.test"}})
+    same(node.output(named, "cat /proc/sys/kernel/hostname /proc/sys/kernel/domainname").split(), ["h" * 64, "example.test"])
+    assert "example.test" not in read("/proc/sys/kernel/domainname")
+    node.RemovePodSandbox(pod_sandbox_id=named)
+
+
+@case
+def a_variable_that_is_not_utf8_gets_replacement_characters():
+    config = node.container_config('echo "$WORD"', envs=[{"key": "WORD", "value": "caf?"}])
+    stub, request = node._stub("CreateContainer", {"pod_sandbox_id": pod, "config": config})
+    container = stub(request.replace(b"caf?", b"caf\xe9")).container_id
+    node.StartContainer(container_id=container)
+    node.exited(container)
+    same(node.logs(container), "caf\ufffd")
+
+
+@case
+def crictl_finds_the_spec_the_namespaces_and_the_image_config():
+    def info(name, **fields):
+        return json.loads(node.call(name, verbose=True, **fields).info["info"])
+    own = node.pod()
+    container = node.launch(own)
+    same(info("ContainerStatus", container_id=container)["runtimeSpec"]["process"]["args"][-1], IDLE)
+    found = info("PodSandboxStatus", pod_sandbox_id=own)
+    same((found["pid"], found["cniResult"]["ips"][0]["address"]), (node.pid(container), node.pod_status(own).network.ip + "/24"))
+    same({space["type"]: os.stat(space["path"]).st_ino for space in found["runtimeSpec"]["linux"]["namespaces"]},
+         {kind: os.stat(f"/proc/{found['pid']}/ns/{name}").st_ino for kind, name in (("network", "net"), ("ipc", "ipc"), ("uts", "uts"))})
+    assert info("ImageStatus", image={"image": BUSYBOX})["imageSpec"]["config"]["Cmd"]
+    node.RemovePodSandbox(pod_sandbox_id=own)
 
 
 @case
@@ -230,7 +268,7 @@ def limits_are_set_and_updated():
     container = node.launch(pod, resources={"memory_limit_in_bytes": 32 * MIB, "memory_swap_limit_in_bytes": 32 * MIB, "cpu_quota": 5000,
                                             "cpu_period": 50000, "cpu_shares": 2, "oom_score_adj": 900,
                                             "hugepage_limits": [{"page_size": "2MB"}]})
-    group = f"{POD_CGROUP}/{container}"
+    group = f"{POD_CGROUP}/crio-{container}"
 
     def limits():
         reported = node.status(container).resources.linux

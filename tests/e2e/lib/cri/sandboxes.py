@@ -157,8 +157,6 @@ def what_cannot_be_honored_is_refused():
     refused("INVALID_ARGUMENT", "no OCI runtime 'kata'", handler="kata")
     refused("UNAVAILABLE", "broken does not work", handler="broken")
     refused("UNIMPLEMENTED", "cgroupDriver: cgroupfs", linux={"cgroup_parent": "/kubepods.slice/kubepods-pod1.slice"})
-    refused("UNIMPLEMENTED", "hostUsers", namespaces={"userns_options": {"mode": "POD"}})
-    refused("UNIMPLEMENTED", "SELinux", security={"selinux_options": {"level": "s0:c1"}})
     refused("INVALID_ARGUMENT", "metadata.name", name="a;K8S_POD_NAME=b")
     refused("INVALID_ARGUMENT", "ingress-bandwidth", annotations={"kubernetes.io/ingress-bandwidth": "fast"})
     refused("INVALID_ARGUMENT", "net.ipv4.no_such", linux={"sysctls": {"net.ipv4.no_such": "1"}})

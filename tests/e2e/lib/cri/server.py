@@ -283,14 +283,14 @@ def sigterm_during_a_stop_leaves_the_container_running():
 
 
 @case
-def an_image_stays_until_its_last_container_is_removed():
+def a_removed_image_keeps_its_files_until_its_last_container_is_removed():
     container, = (c.id for c in node.ListContainers().containers)
     node.StopContainer(container_id=container)
-    fails("FAILED_PRECONDITION", "is in use", node.RemoveImage, image={"image": BUSYBOX})
-    same([list(image.repo_tags) for image in node.ListImages().images], [[BUSYBOX]])
-    node.remove_all()
     node.RemoveImage(image={"image": BUSYBOX})
-    same(os.listdir(node.data + "/images/layers"), [])
+    same((list(node.ListImages().images), node.ImageStatus(image={"image": BUSYBOX}).HasField("image")), ([], False))
+    assert os.listdir(node.data + "/images/layers") and node.status(container).image_id
+    node.remove_all()
+    wait_for("the layers to be deleted", lambda: not os.listdir(node.data + "/images/layers"))
 
 
 finish()

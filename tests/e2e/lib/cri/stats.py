@@ -140,7 +140,7 @@ def a_kill_during_the_start_is_reported_as_such():
 
 def what_only_cgroup_v2_has_is_set_and_updated():
     def files(*names):
-        return [read(f"/sys/fs/cgroup{node.cgroups}/shop/{container}/{name}").strip() for name in names]
+        return [read(f"/sys/fs/cgroup{node.cgroups}/shop/crio-{container}/{name}").strip() for name in names]
     resources = {"memory_limit_in_bytes": 32 * MIB, "memory_swap_limit_in_bytes": 32 * MIB, "cpu_quota": 20000, "cpu_period": 50000,
                  "cpuset_mems": "0", "hugepage_limits": [{"page_size": "2MB", "limit": 4 * MIB}],
                  "unified": {"memory.oom.group": "1", "memory.swap.max": str(MIB)}}

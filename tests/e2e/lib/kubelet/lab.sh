@@ -33,6 +33,22 @@ kube_programs() {
     [[ $PATH == "$own/bin:"* ]] || PATH=$own/bin:$PATH
 }
 
+# pack_control_plane DIR: images for kubeadm, DIR/kube-PROGRAM.tar, whose imageRepository is docker.io/lab.
+pack_control_plane() (
+    # shellcheck disable=SC2034 # for pack.sh
+    out=$1 work=$1/packing
+    # shellcheck source=/dev/null
+    . "$top/deploy/demo/pack.sh"
+    for program in kube-apiserver kube-controller-manager kube-scheduler; do
+        install -D "$(type -P "$program")" "$work/root/bin/$program"
+        { ldd "$work/root/bin/$program"; readelf -p .interp "$work/root/bin/$program"; } 2>/dev/null | grep -o '/[^ ]*' |
+            xargs -r cp -L --parents -t "$work/root"
+        tar_layer "$work/root" "$work/layer"
+        REFERENCE=lab/$program:$(kubeadm version -o short) pack "$program" '{"Env":["PATH=/bin"]}' "$work/layer:none" &&
+            rm -r "$work" || exit 1
+    done
+)
+
 kube_use() {
     KUBE_LAB=wherry-kube-$1${LAB_SUFFIX:-}
     KUBE_DIR=/var/tmp/$KUBE_LAB

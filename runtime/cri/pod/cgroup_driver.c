@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "runtime/cri/pod/cgroup_driver.h"
+
+#include "base/base.h"
+#include "base/fs/file.h"
+#include "runtime/common/internal.h"
+#include "runtime/common/systemd_cgroup.h"
+#include "runtime/cri/common/cri.h"
+#include "runtime/cri/pod/pods.h"
+
+int cgroup_driver_check_systemd(const struct runtime *rt, struct err *err)
+{
+    const char *lack = !file_exists("/run/systemd/system")
+                           ? "does not run systemd" /* sd_booted(3) */
+                       : rt->cgroup_mode != CGROUP_V2 ? "uses cgroup v1"
+                                                      : NULL;
+    if (!lack)
+        return 0;
+    return err_set(err, ERR_UNSUPPORTED,
+                   "cannot use the systemd cgroup driver, because this node %s; set "
+                   "cgroupDriver: cgroupfs in the kubelet's configuration",
+                   lack);
+}
+
+bool cgroup_driver_is_systemd(const struct cri *cri)
+{
+    if (!str_equal(cri->options.cgroup_driver, "auto"))
+        return str_equal(cri->options.cgroup_driver, "systemd");
+    bool is_systemd = cgroup_driver_check_systemd(cri->rt, NULL) == 0;
+    struct cri_sandbox **list = cri_sandbox_list(cri->pods, NULL);
+    for (size_t i = 0; list[i]; i++) {
+        const char *parent = list[i]->config->linux_->cgroup_parent;
+        if (*parent && !systemd_is_slice(parent) && cri_sandbox_is_ready(list[i]))
+            is_systemd = false;
+    }
+    cri_sandbox_list_free(list);
+    return is_systemd;
+}
+
+/* cAdvisor asks for the labels of a cgroup only if it has CRI-O's prefix. */
+char *cgroup_driver_container_name(struct arena *arena, const struct cri_container *container)
+{
+    return arena_printf(arena, "crio-%s%s", container->id,
+                        systemd_is_slice(container->sandbox->cgroup) ? SYSTEMD_SCOPE : "");
+}
