@@ -141,18 +141,29 @@ static const struct kube_data *managed_data(struct kube *k, const char *namespac
     return data;
 }
 
-const struct kube_data *kube_data_all(struct kube *k, const struct yaml *at, bool secret,
-                                      const char *namespace, const char *name, bool optional)
+const struct kube_data *kube_data_find(struct kube *k, bool secret, const char *namespace,
+                                       const char *name)
 {
     const struct kube_object *object = name ? kube_find(k, kind_of(secret), namespace, name) : NULL;
     if (object) {
         object->data->used = true;
         return object->data;
     }
-    const struct kube_data *managed = secret && name ? managed_data(k, namespace, name) : NULL;
-    if (managed)
-        return managed;
-    if (!optional && name)
+    return secret && name ? managed_data(k, namespace, name) : NULL;
+}
+
+const struct kube_data *kube_data_all(struct kube *k, const struct yaml *at, bool secret,
+                                      const char *namespace, const char *name, bool optional)
+{
+    const struct kube_data *data = kube_data_find(k, secret, namespace, name);
+    if (data || !name)
+        return data;
+    if (optional && secret)
+        kube_warn(k, at,
+                  "the optional Secret %.64s is left out, because it is not in the input; to use "
+                  "it, add its manifest with another -f",
+                  name);
+    if (!optional)
         kube_error(k, at,
                    "%s %.64s is not in the input; add its manifest with another -f (to export it, "
                    "run: kubectl get %s %.64s -n %s -o yaml)",
@@ -177,10 +188,11 @@ struct kube_entry *kube_data_entry(struct kube *k, const struct yaml *at, bool s
 {
     if (!name || !key)
         return NULL;
-    const struct kube_data *data =
-        kube_data_all(k, at, secret, namespace, name, optional || secret);
+    if (secret && !optional && !kube_data_find(k, true, namespace, name))
+        return external_entry(k, at, name, key);
+    const struct kube_data *data = kube_data_all(k, at, secret, namespace, name, optional);
     if (!data)
-        return secret && !optional ? external_entry(k, at, name, key) : NULL;
+        return NULL;
     for (size_t i = 0; i < data->entries_n; i++)
         if (str_equal(data->entries[i]->key, key))
             return data->entries[i];

@@ -266,9 +266,13 @@ struct kube_data {
     bool used; /* private */
 };
 
-/* Return the content of the Secret (if @secret) or ConfigMap @name. @at is the node that refers to
- * it. If the object is not in the input, returns NULL, and reports an error unless @optional. The
- * entries of a SealedSecret or ExternalSecret have no values. */
+/* Return the content of the Secret (if @secret) or ConfigMap @name, or NULL if it is not in the
+ * input. The entries of a SealedSecret or ExternalSecret have no values. */
+const struct kube_data *kube_data_find(struct kube *k, bool secret, const char *namespace,
+                                       const char *name);
+
+/* Like kube_data_find(), but report a missing object at @at, the node that refers to it: as an
+ * error unless it is @optional, and as a warning if it is an optional Secret. */
 const struct kube_data *kube_data_all(struct kube *k, const struct yaml *at, bool secret,
                                       const char *namespace, const char *name, bool optional);
 

@@ -42,12 +42,16 @@ int lifecycle_validate(const struct spec *spec, const char *object, struct err *
 bool lifecycle_drop(struct spec *spec)
 {
     struct restart_policy *restart = &spec->restart;
-    const bool any = restart->implicit || restart->max_delay_ms != 0 ||
-                     !record_equal(&lifecycle_type, &spec->lifecycle, &(struct lifecycle){0});
+    bool any = restart->implicit || restart->max_delay_ms != 0 ||
+               !record_equal(&lifecycle_type, &spec->lifecycle, &(struct lifecycle){0});
     if (restart->max_delay_ms != 0)
         restart->delay_ms = restart->max_delay_ms = 0;
     restart->implicit = false;
     record_release(&lifecycle_type, &spec->lifecycle);
+    for (size_t i = 0; i < spec->scratch_n; i++) {
+        any |= spec->scratch[i].links;
+        spec->scratch[i].links = false;
+    }
     return any;
 }
 

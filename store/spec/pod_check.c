@@ -91,6 +91,11 @@ static int check_scratch(const struct spec *spec, size_t index, struct err *err)
         return err_set(err, ERR_INVALID, "%s: the size is out of range", name);
     if (s->size_bytes && !s->memory)
         return err_set(err, ERR_INVALID, "%s: a size requires 'memory: true'", name);
+    if (s->links && (!s->read_only || s->memory || subpath[1]))
+        return err_set(err, ERR_INVALID,
+                       "%s: 'links' requires 'read_only: true', and cannot be combined with "
+                       "'memory' or 'subpath'",
+                       name);
     if (!is_id(s->gid) || !is_step(spec, s->step))
         return err_set(err, ERR_INVALID,
                        "%s: gid must be a numeric group ID, and the mount must belong to the "

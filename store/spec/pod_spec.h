@@ -61,6 +61,9 @@ struct scratch_mount {
     int64_t size_bytes; /* the size of the tmpfs; 0: the memory limit, or else half of the RAM */
     char *gid;          /* the group of new files; "": the group of their creator */
     int64_t step;       /* the container that has this mount; 0: the main container */
+    /* The directory is the container's own, and has only the configs and secrets that are mounted
+     * in it. They are links through "..data", as in a volume that the kubelet fills. */
+    bool links FIELD(.since = 11);
 } RECORD_AS(scratch_mount, "scratch");
 
 #endif

@@ -66,6 +66,7 @@ static const struct compose_key scratch_keys[] = {
     {"memory", IN(struct scratch_mount, memory, VALUE_BOOL)},
     {"size", IN(struct scratch_mount, size_bytes, VALUE_SIZE)},
     {"gid", .read = read_group},
+    {"links", IN(struct scratch_mount, links, VALUE_BOOL)},
 };
 
 void compose_read_scratch(struct reader *r, const struct yaml *value, void *object)

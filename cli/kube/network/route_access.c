@@ -8,7 +8,7 @@
 void kube_guard_passwords(struct kube *k, const struct yaml *at, const char *namespace,
                           const char *name, const char *key, struct kube_guard *guard)
 {
-    const struct kube_data *data = kube_data_all(k, at, true, namespace, name, true);
+    const struct kube_data *data = kube_data_find(k, true, namespace, name);
     if (guard->auth)
         kube_error(k, at, "a route can have only one list of users; merge them");
     if (data && kube_data_entry(k, at, true, namespace, name, "password", true)) {

@@ -214,7 +214,9 @@ void mount_files(const struct kube_mount *m, const char *kind, const struct yaml
     if (!*m->subpath || (l.files_n > 0 && *l.files[0].path)) {
         struct kube_mount folder = *m;
         folder.read_only = true;
-        mount_scratch(&folder);
+        struct yaml *scratch = mount_scratch(&folder);
+        if (!*m->subpath)
+            kube_put_bool(k, scratch, "links", NULL, true);
     }
     for (size_t i = 0; i < l.files_n; i++)
         if (!is_covered(m, &l.files[i]))

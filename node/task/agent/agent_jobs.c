@@ -658,7 +658,7 @@ static void work_start(void *arg)
     if (task_pod_next_step(job->runtime, job->id, &job->spec, job->skips_shared, &job->step,
                            &job->err) == 0 &&
         prepare_mounts(job, paths) == 0 &&
-        task_pod_prepare_scratch(job->runtime, scratch_owner(job), &job->spec, job->step,
+        task_pod_prepare_scratch(job->runtime, job->id, scratch_owner(job), &job->spec, job->step,
                                  &job->err) == 0)
         start_prepared(job, paths);
     for (size_t i = 0; i < n; i++)

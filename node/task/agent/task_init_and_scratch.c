@@ -2,6 +2,7 @@
 #include "node/task/agent/task_init_and_scratch.h"
 
 #include "base/base.h"
+#include "node/task/agent/config_symlinks.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/container/lifecycle/init_container_step.h"
 #include "runtime/container/mounts/mount_owner.h"
@@ -80,6 +81,10 @@ void task_pod_add_scratch(struct runtime *rt, const struct container_of *from,
         const char *subpath = str_or_empty(s->subpath);
         if (!pre_start_has(from->spec, from->step, s->step, s->target))
             continue;
+        if (s->links) {
+            config_symlinks_add_mount(rt, from->id, from->spec, from->step, s, to);
+            continue;
+        }
         cleanup_free char *path = scratch_path(rt, from->scratch_owner, s->name, s->memory);
         LIST_ADD(to->mounts) = (struct container_mount){
             .source = str_printf("%s%s%s", path, *subpath ? "/" : "", subpath),
@@ -114,13 +119,14 @@ static int prepare_one(struct runtime *rt, const char *owner, const struct spec 
     return rv < 0 ? rv : mount_owner_apply(&open, strlen(path), false, err);
 }
 
-int task_pod_prepare_scratch(struct runtime *rt, const char *owner, const struct spec *spec,
-                             int64_t step, struct err *err)
+int task_pod_prepare_scratch(struct runtime *rt, const char *id, const char *owner,
+                             const struct spec *spec, int64_t step, struct err *err)
 {
     for (size_t i = 0; i < spec->scratch_n; i++) {
         const struct scratch_mount *s = &spec->scratch[i];
         if (pre_start_has(spec, step, s->step, s->target) &&
-            prepare_one(rt, owner, spec, s, err) < 0)
+            (s->links ? config_symlinks_create(rt, id, spec, step, s, err)
+                      : prepare_one(rt, owner, spec, s, err)) < 0)
             return err_wrap(err, "scratch directory %s", s->name);
     }
     return 0;

@@ -28,9 +28,10 @@ int task_pod_start_step(struct runtime *rt, const struct container_of *from, int
 void task_pod_add_scratch(struct runtime *rt, const struct container_of *from,
                           struct container_spec *to);
 
-/* Create the scratch directories that @step mounts. They belong to container @owner. */
-int task_pod_prepare_scratch(struct runtime *rt, const char *owner, const struct spec *spec,
-                             int64_t step, struct err *err);
+/* Create the scratch directories that @step of container @id mounts. Those that are shared belong
+ * to container @owner. */
+int task_pod_prepare_scratch(struct runtime *rt, const char *id, const char *owner,
+                             const struct spec *spec, int64_t step, struct err *err);
 
 /* Make the scratch mounts of @sidecar refer to the directories of the same names in @partner, the
  * service that it runs beside. This copies the partner's choice between memory and disk. Pure. */

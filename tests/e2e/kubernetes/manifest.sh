@@ -16,6 +16,11 @@ metadata: {name: login, namespace: store}
 stringData: {password: open-sesame}
 ---
 apiVersion: v1
+kind: ConfigMap
+metadata: {name: settings, namespace: store}
+data: {color: red, size: large}
+---
+apiVersion: v1
 kind: Service
 metadata: {name: front, namespace: store}
 spec:
@@ -35,8 +40,8 @@ spec:
       initContainers:
         - name: first
           image: demo/busybox:1
-          command: [sh, -c, "sleep 1; echo first >>/out/index.html"]
-          volumeMounts: [{name: page, mountPath: /out}]
+          command: [sh, -c, "sleep 1; echo first >>/out/index.html; cat $(find /in -type l ! -name ..data) >/out/found"]
+          volumeMounts: [{name: page, mountPath: /out}, {name: login, mountPath: /in}]
         - name: second
           image: demo/busybox:1
           command: [sh, -c, "echo $PASSWORD >>/out/index.html"]
@@ -55,18 +60,31 @@ spec:
         - name: helper
           image: demo/busybox:1
           command: [sh, -c, "echo sidecar >>/page/index.html; exec sleep 100000"]
-          volumeMounts: [{name: page, mountPath: /page}]
-      volumes: [{name: page, emptyDir: {}}]
+          volumeMounts:
+            - {name: page, mountPath: /page}
+            - {name: settings, mountPath: /conf}
+            - {name: login, mountPath: /conf/inner}
+            - {name: settings, mountPath: /part, subPath: deep}
+      volumes:
+        - {name: page, emptyDir: {}}
+        - {name: login, secret: {secretName: login}}
+        - {name: settings, configMap: {name: settings, items: [{key: color, path: color}, {key: size, path: deep/size}]}}
 YAML
 
 in_sidecar() { w 1 exec shop.web_helper "$@"; }
 page_is_at() { [ "$(in_sidecar timeout 20 wget -qO - "http://$1/" | xargs)" = "first open-sesame sidecar" ]; }
+has_links() {
+    [ "$(in_sidecar sh -c 'for f in /conf/color /conf/deep /conf/inner/password; do readlink $f; done' | xargs)" = "..data/color ..data/deep ..data/password" ] &&
+        [ "$(in_sidecar cat /page/found /conf/color /conf/deep/size /conf/inner/password /part/size)" = open-sesameredlargeopen-sesamelarge ] &&
+        [ "$(in_sidecar find /part -type f)" = /part/size ]
+}
 hides_the_secret() { w 1 inspect shop.web >"$LAB_RUN/inspected" && ! grep open-sesame "$LAB_RUN/inspected"; }
 
 test_case "it deploys from standard input" w 1 deploy -f - shop <"$manifests"
 test_case "the init containers ran in order, before the sidecar" wait_for 30 "the page" page_is_at 127.0.0.1:8080
 test_case "the Service's port leads to the target port" wait_for 30 "the page" page_is_at front.store.svc.cluster.local
 test_case "new files belong to the fsGroup" [ "$(in_sidecar stat -c %u:%g /page/index.html)" = 1000:2000 ]
+test_case "the keys of ConfigMaps and Secrets are links, as below a kubelet" has_links
 test_case "the sidecar has the pod's hostname" [ "$(in_sidecar hostname | sed 's/-t[0-9]*$/-ID/')" = web-1-ID ]
 test_case "a probe runs as the pod's user, with its groups" [ "$(w 1 exec shop.web cat /tmp/probe)" = "1000 0 2000" ]
 test_case "inspect does not show the Secret" hides_the_secret

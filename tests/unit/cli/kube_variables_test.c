@@ -57,7 +57,14 @@ static void config_maps_give_plain_values(void **state)
          "web/environment", ""},
         {CONTAINER("envFrom: [{secretRef: {name: s, optional: true}}]"), "web/secrets", ""},
     };
+    static const struct kube_case left_out[] = {
+        {CONTAINER("envFrom: [{secretRef: {name: s, optional: true}}]"),
+         "optional Secret s is left out"},
+        {ENV(FROM("A", "secretKeyRef: {name: s, key: a, optional: true}")),
+         "optional Secret s is left out"},
+    };
     check_values(cases, ARRAY_SIZE(cases));
+    check_warning(left_out, ARRAY_SIZE(left_out));
 }
 
 static void secrets_are_left_to_the_node(void **state)

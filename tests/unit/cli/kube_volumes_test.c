@@ -139,7 +139,7 @@ static void files_hide_what_the_image_has(void **state)
     (void)state;
     static const struct value_case cases[] = {
         {FILES MOUNT("configMap: {name: cm}", ""), "web/x-wherry/scratch",
-         "[{name: v, target: /data, read_only: true}]"},
+         "[{name: v, target: /data, read_only: true, links: true}]"},
         {FILES MOUNT("configMap: {name: cm}", ""), "web/configs/1/target", "/data/b"},
         {FILES MOUNT("configMap: {name: cm}", ""), "web/configs/1/mode", "0644"},
         {FILES MOUNT("configMap: {name: cm, defaultMode: 493}", ""), "web/configs/0/mode", "0755"},
