@@ -45,6 +45,12 @@ critest_images() (
             tar -xOf "$1/build/images/$name.tar" "blobs/sha256/$layer" | tar -xzC $name
         done
     done
+    # The suite masks /bin/ls. So that must not be a symbolic link, nor built into the shell as in busybox-static.
+    apt-get -qq -o APT::Sandbox::User=root download busybox
+    dpkg-deb -x busybox_*.deb package
+    cp "$(find package -type f -name busybox -path '*/bin/*')" /usr/bin/{pgrep,ipcs} busybox/bin/
+    find busybox/bin -type l -exec ln -f busybox/bin/busybox {} ';'
+    ldd busybox/bin/{busybox,pgrep,ipcs} | grep -o '[[:space:]]/[^ ]*' | sort -u | xargs cp -L --parents -t busybox
     ln -s /run nginx/var/run
     sed 's/listen 80;/listen 12003;/' nginx/etc/nginx/nginx.conf >nginx/etc/nginx/host.conf
     musl-gcc -static -include stdio.h -include unistd.h -xc -o setuid/print-uid - <<<'int main(void) { printf("Effective uid: %u\n", geteuid()); }'
