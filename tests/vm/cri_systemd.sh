@@ -14,7 +14,7 @@ WHERRY=$top/build/release/bin/wherry . tests/e2e/lib/kubelet/lab.sh
 { kube_programs && type -P kubeadm; } >/dev/null || { echo "skip cri_systemd: it needs Kubernetes' programs on PATH, or micromamba"; exit 0; }
 files=$top/$vm/cri_systemd.files package=$vm/cri_systemd.deb disk=$vm/cri_systemd.img
 vm=$vm/trixie-kernel memory=2560
-read -ra stages <<<"${STAGES:-withkubeadm ${CRITEST:+withcritest}}"
+read -ra stages <<<"${STAGES:-installedkubeadm ${CRITEST:+installedcritest}}"
 step() { "${@:2}" || { echo "FAIL cri_systemd: $1"; exit 1; }; }
 
 # Its binaries are linked with this machine's libraries, which the guest uses where it has none of that name.

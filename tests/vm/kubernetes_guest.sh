@@ -111,7 +111,7 @@ survives_restart() {
 }
 reset_node() { kubeadm reset --force --cri-socket $socket && wait_for 30 has_no_scope && ! pgrep -a 'wherry-shim|kube-api'; }
 
-withkubeadm() {
+installedkubeadm() {
     test_case "the package is installed" install_runtime
     test_case "kubeadm creates a cluster with the systemd driver" init_cluster
     if [ -e $KUBECONFIG ] && wait_for 60 kubectl get serviceaccount default; then
@@ -153,7 +153,7 @@ run_critest() { # run_critest SERVICE SOCKET
 }
 has_run() { critest_results /root/wherry-cri.json | grep -c "^passed .*$1"; }
 
-withcritest() {
+installedcritest() {
     # shellcheck disable=SC1091
     . /opt/critest.sh
     echo 'nameserver 10.9.9.2' >/etc/resolv.conf
