@@ -40,7 +40,7 @@ add_critest() {
 make_disk() {
     cp tests/vm/kubernetes_guest.sh "$files/stages.sh" && deploy/demo/images.sh build/images busybox >/dev/null &&
         KERNEL_OF=trixie tests/vm/image.sh "$vm" && MODULES=$vm/kernel/lib/modules FILES=$files INSTALL=no \
-        PACKAGES=apparmor,kmod,dbus,iptables,containernetworking-plugins,containerd,runc,docker-registry,skopeo,jq \
+        PACKAGES=apparmor,kmod,dbus,iptables,containernetworking-plugins,containerd,runc,docker-registry,skopeo,jq,sudo \
         tests/vm/debian.sh "$disk" "$package" build/images/busybox.tar trixie
 }
 rm -rf "$files"

@@ -149,7 +149,7 @@ run_critest() { # run_critest SERVICE SOCKET
     systemctl restart "$1" && wait_for 30 test -S "${2#unix://}" &&
         critest --runtime-endpoint "$2" "${CRITEST_OPTIONS[@]}" --ginkgo.json-report "/root/$1.json" >"/root/$1.log" 2>&1
     echo "# $1: $(critest_counts "/root/$1.json")"
-    jq -r '.[].SpecReports[] | select(.Failure) | "# \(.LeafNodeText): \(.Failure.Message | gsub("\\s+"; " ") | .[:500])"' "/root/$1.json"
+    jq -r '.[].SpecReports[] | select(.State == "failed") | "# \(.LeafNodeText): \(.Failure.Message | gsub("\\s+"; " ") | .[:500])"' "/root/$1.json"
 }
 has_run() { critest_results /root/wherry-cri.json | grep -c "^passed .*$1"; }
 

@@ -52,7 +52,7 @@ static void a_mistake_in_a_services_backup_is_named_with_its_place(void **state)
         {"x-wherry: {backup: {dump: a, stop: true}}", AT(40) ".backup: stop cannot be combined"},
         {"x-wherry: {backup: {restore: a}}", AT(34) ".backup: restore requires dump"},
         {"x-wherry: {backup: {dump: ' '}}", AT(31) ".backup.dump: the command is empty"},
-        {"x-wherry: {backup: {dump: []}}", AT(31) ".backup.dump: must have 1 to"},
+        {"x-wherry: {backup: {dump: []}}", AT(31) ".backup.dump: must be a command"},
         {"x-wherry: {backup: {dmp: a}}", AT(25) ".backup: unknown key 'dmp' (did you mean 'dump'"},
         {"x-wherry: {dump: a}",
          AT(16) ": unknown key 'dump' (it belongs under a service's x-wherry.backup"},
