@@ -173,7 +173,7 @@ static const struct {
     {"pre_start", "name image_digest entrypoint entrypoint_set command environment user "
                   "working_dir per_replica separate cap_drop group_add no_new_privileges "
                   "read_only cpu_milli memory_bytes"},
-    {"scratch", "name subpath read_only memory size_bytes gid step"},
+    {"scratch", "name subpath read_only memory size_bytes gid step links"},
     {"mount", "uid gid mode"}, /* only through a mount that can write anyway */
     {"content", "step"},
     {"hook", "command environment user working_dir"},

@@ -45,7 +45,7 @@ static void test_a_users_data_is_named(void **state)
 {
     (void)state;
     assert_int_equal(claim_after("put images/a files/a backups/a photos/a spare"), ERR_INVALID);
-    assert_non_null(strstr(err.msg, "(backups, files, images, spare): move"));
+    assert_non_null(strstr(err.msg, "(backups, files, images, spare); move"));
     shell("test ! -e lock");
     static const char *const others[] = {
         "put volumes/a",
