@@ -85,6 +85,12 @@ void planner_move(struct planner *planner, const struct service *service, const 
     va_end(args);
 }
 
+void planner_live_move(struct planner *planner, const struct service *service,
+                       const struct task *task, const struct task *successor)
+{
+    add_task_step(planner, STEP_LIVE_MOVE, service, task)->successor_id = successor->id;
+}
+
 void planner_rollout(struct planner *planner, const struct service *service,
                      enum rollout_state rollout, const char *fmt, ...)
 {

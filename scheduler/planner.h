@@ -56,6 +56,10 @@ void planner_release(struct planner *planner, const struct service *service,
 void planner_move(struct planner *planner, const struct service *service, const struct task *task,
                   int64_t node_id, const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 
+/* Begin the live move (store/task/live_move.h) of @task to its held @successor. */
+void planner_live_move(struct planner *planner, const struct service *service,
+                       const struct task *task, const struct task *successor);
+
 /* The rollout of @service is in state @rollout, for the reason given. */
 void planner_rollout(struct planner *planner, const struct service *service,
                      enum rollout_state rollout, const char *fmt, ...)

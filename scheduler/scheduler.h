@@ -129,6 +129,7 @@ enum step_kind {
     STEP_CREATE,         /* a task for @slot of @service_id on @node_id */
     STEP_RELEASE,        /* start @task_id, which was held */
     STEP_MOVE,           /* @task_id is to go to @node_id, or anywhere else (-1) */
+    STEP_LIVE_MOVE,      /* @task_id is frozen, so that @successor_id can take over its memory */
     STEP_ROLLOUT,        /* the rollout of @revision of @service_id is in state @rollout */
     STEP_END,            /* stop @task_id */
     STEP_REMOVE,         /* forget @task_id, which is over */
@@ -147,6 +148,7 @@ struct step {
     int64_t slot;
     int64_t node_id;
     int64_t task_id;
+    int64_t successor_id;
     bool lost;           /* STEP_REMOVE: its node is gone */
     bool beside;         /* STEP_CREATE: the slot's task runs on for now */
     bool hold;           /* STEP_CREATE: it gets ready, and starts when it is released */

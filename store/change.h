@@ -122,6 +122,7 @@
     X(OFFSITE_CANCEL, 193, offsite_cancel)                                                         \
     X(OFFSITE_RESTORE, 125, offsite_restore)                                                       \
     X(DATA_FOUND, 185, data_found)                                                                 \
+    X(LIVE_MOVE, 194, live_move)                                                                   \
     X(NODE_HOLD, 186, node_hold)                                                                   \
     X(DNS_SET, 58, dns_set)                                                                        \
     X(DNS_REMOVE, 59, dns_remove)
@@ -522,6 +523,7 @@ struct change_task_move {
     int64_t node_id;
     char *reason;
     bool is_optional FIELD(.since = 11);
+    bool is_live FIELD(.since = 11);
 } RECORD(change_task_move);
 
 /* Stop a task and keep its slot stopped, or start it again. ERR_CONFLICT: the task has ended, or is

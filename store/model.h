@@ -19,6 +19,7 @@
 #include "store/replication/replication_state.h"
 #include "store/spec/spec.h"
 #include "store/spec/stack_inputs.h"
+#include "store/task/live_move.h"
 
 /* A value encrypted by a key that the state does not hold (cluster/pki/seal.h). */
 struct sealed {
@@ -376,6 +377,8 @@ struct task {
     char *last_failure FIELD(.since = 11);   /* why a run failed; kept until it has recovered */
     struct task_ports ports FIELD(.since = 11);
     bool move_is_optional FIELD(.since = 11); /* nobody waits for @move_to, as in rebalancing */
+    bool move_is_live FIELD(.since = 11);     /* it is to take its memory to @move_to */
+    struct live_move live FIELD(.since = 11);
 } RECORD(task);
 
 /* The task that @task runs beside, for its network or other namespaces; 0: none. */
@@ -446,6 +449,8 @@ struct node {
      */
     int64_t hold_until_ms FIELD(.since = 11);
     bool paused_by_hold FIELD(.since = 11);
+    bool
+        drain_is_live FIELD(.since = 11); /* it is drained, and its tasks take their memory along */
 } RECORD(node);
 
 /* A network that is a link of the machines, where tasks are as machines of their own (macvlan). */

@@ -300,10 +300,12 @@ static int wait_until_empty(struct draining *d, int64_t given_ms, struct err *er
     return rv;
 }
 
-int drain_begin(struct cli *cli, const char *name, bool yes, struct err *err)
+int drain_begin(struct cli *cli, const char *name, bool yes, bool live, struct err *err)
 {
-    struct node_set_request request = {
-        .name = (char *)(uintptr_t)name, .availability = (char[]){"drain"}, .yes = yes};
+    struct node_set_request request = {.name = (char *)(uintptr_t)name,
+                                       .availability = (char[]){"drain"},
+                                       .yes = yes,
+                                       .live = live};
     struct node_change_reply reply;
     if (cli_call(cli, "node.set", &request, &reply, err) < 0)
         return err->code;
@@ -312,16 +314,17 @@ int drain_begin(struct cli *cli, const char *name, bool yes, struct err *err)
         cleanup_free char *what = str_printf("drain %s", name);
         rv = confirm(str_or_empty(reply.warning), what, err);
         if (rv == 0)
-            rv = drain_begin(cli, name, true, err);
+            rv = drain_begin(cli, name, true, live, err);
     }
     record_release(&node_change_reply_type, &reply);
     return rv;
 }
 
-int drain_node(struct cli *cli, const char *name, bool yes, int64_t timeout_ms, struct err *err)
+int drain_node(struct cli *cli, const char *name, bool yes, bool live, int64_t timeout_ms,
+               struct err *err)
 {
     struct node_info node;
-    int rv = drain_begin(cli, name, yes, err);
+    int rv = drain_begin(cli, name, yes, live, err);
     if (rv == 0)
         rv = cli_call(cli, "node.inspect", &(struct name_request){.name = (char *)(uintptr_t)name},
                       &node, err);

@@ -30,7 +30,7 @@ static int drain_self(struct cli *cli, const struct leave_options *o, const char
         return err->code;
     bool witness = str_equal(node.role, "witness");
     record_release(&node_info_type, &node);
-    return witness ? 0 : drain_node(cli, name, o->yes, o->timeout_ms, err);
+    return witness ? 0 : drain_node(cli, name, o->yes, false, o->timeout_ms, err);
 }
 
 static int agree(struct cli *cli, const struct leave_options *o, struct err *err)

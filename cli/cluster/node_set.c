@@ -9,6 +9,7 @@
 
 struct drain_options {
     bool yes;
+    bool live;
     bool detach;
     bool dry_run;
     int64_t timeout_ms;
@@ -33,13 +34,13 @@ static int run_drain(struct cli *cli, const void *options, int words_n, char **w
             cli, &(struct dry_run_request){.action = (char *)(uintptr_t) "drain", .name = words[0]},
             err);
     if (o->detach)
-        return drain_begin(cli, words[0], o->yes, err);
-    return drain_node(cli, words[0], o->yes, o->timeout_ms, err);
+        return drain_begin(cli, words[0], o->yes, o->live, err);
+    return drain_node(cli, words[0], o->yes, o->live, o->timeout_ms, err);
 }
 
 const struct command node_drain = {
     .name = "drain",
-    .usage = "[--yes] [--detach | --dry-run [--json]] [--timeout DURATION] NODE",
+    .usage = "[--yes] [--live] [--detach | --dry-run [--json]] [--timeout DURATION] NODE",
     .summary = "move all tasks off a node and wait until it is empty",
     .details = "Move a node's tasks to other nodes and wait until none are left. Each service\n"
                "moves no more tasks at a time than an update may replace. Where possible, the\n"
@@ -52,6 +53,8 @@ const struct command node_drain = {
         (const struct arg_option[]){
             ARG_OPTION(struct drain_options, ARG_FLAG, yes, 'y', "yes", NULL,
                        "do not prompt; stop tasks that cannot be placed elsewhere"),
+            ARG_OPTION(struct drain_options, ARG_FLAG, live, 0, "live", NULL,
+                       "keep the tasks' memory, as 'service move --live' does (experimental)"),
             ARG_OPTION(struct drain_options, ARG_FLAG, detach, 'd', "detach", NULL, "do not wait"),
             ARG_OPTION(struct drain_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
                        "only show what would happen to the node's tasks"),

@@ -18,6 +18,7 @@ enum {
 
 struct move_options {
     bool detach;
+    bool live;
     int64_t timeout_ms;
 };
 
@@ -169,8 +170,8 @@ static int run_move(struct cli *cli, const void *options, int words_n, char **wo
     const struct move_options *o = options;
     struct empty reply;
     struct moving m = {.cli = cli, .name = words[0]};
-    struct task_move_request request = {.name = words[0],
-                                        .node = words_n > 1 ? words[1] : (char *)(uintptr_t) ""};
+    struct task_move_request request = {
+        .name = words[0], .node = words_n > 1 ? words[1] : (char *)(uintptr_t) "", .live = o->live};
     int rv = find_old(cli, words[0], &m, err);
     if (rv == 0)
         rv = cli_call(cli, "task.move", &request, &reply, err);
@@ -188,15 +189,22 @@ static int run_move(struct cli *cli, const void *options, int words_n, char **wo
 
 const struct command command_move = {
     .name = "move",
-    .usage = "[--detach] [--timeout DURATION] STACK.SERVICE.SLOT [NODE]",
+    .usage = "[--live] [--detach] [--timeout DURATION] STACK.SERVICE.SLOT [NODE]",
     .summary = "move a task to another node",
     .details = "The replacement starts first, and the old task stops once the new one is\n"
                "serving. Without NODE, the scheduler picks a node. If the task does not fit,\n"
                "it stays where it is and the reason is shown. Anonymous and per-replica volumes\n"
-               "are copied while the task runs, and it stops first for the last changes.",
-    .examples = "  wherry service move app.web.2 n3\n",
+               "are copied while the task runs, and it stops first for the last changes.\n"
+               "\n"
+               "With --live, the task is paused and goes on with its memory on the other node.\n"
+               "This is experimental, and requires CRIU on both nodes. If it fails, the task\n"
+               "goes on where it was.",
+    .examples = "  wherry service move app.web.2 n3\n"
+                "  wherry service move --live app.cache.1 n2\n",
     .options =
         (const struct arg_option[]){
+            ARG_OPTION(struct move_options, ARG_FLAG, live, 0, "live", NULL,
+                       "keep the task's memory (experimental)"),
             ARG_OPTION(struct move_options, ARG_FLAG, detach, 'd', "detach", NULL, "do not wait"),
             ARG_OPTION(struct move_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
                        "how long to wait (default 5m without progress of a copy)"),

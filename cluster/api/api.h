@@ -298,6 +298,7 @@ struct node_set_request {
     bool set_labels;
     struct pair *labels; /* besides those of its daemon's options */
     size_t labels_n;
+    bool live; /* for "drain": the tasks take their memory along */
 } RECORD(node_set_request);
 
 /* The fields are those of struct change_node_hold. */

@@ -44,6 +44,7 @@ struct halt_reply {
 struct task_move_request {
     char *name; /* "app.web.2" */
     char *node;
+    bool live; /* with its memory */
 } RECORD(task_move_request);
 
 struct revision_info {

@@ -421,3 +421,20 @@ void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out)
     free(tasks);
     view_release(&view);
 }
+
+void impact_of_live_drain(struct daemon *d, const struct node *node, struct buf *out)
+{
+    struct view view;
+    view_read(d->store, daemon_now_ms(d), &view);
+    for (const struct task *t = view.tasks; t < view.tasks + view.tasks_n; t++) {
+        const struct service *s = service_of(&view, t->service_id);
+        if (!s || t->node_id != node->id || t->desired != DESIRED_RUN || t->state != TASK_RUNNING ||
+            s->spec.mode != MODE_REPLICATED || spec_is_standalone(&s->spec))
+            continue;
+        const char *obstacle = live_move_obstacle(s, t, view.services, view.services_n);
+        if (obstacle)
+            buf_printf(out, "%s.%s.%" PRId64 " would restart without its memory, because %s.\n",
+                       t->stack, t->service, t->slot, obstacle);
+    }
+    view_release(&view);
+}

@@ -25,6 +25,10 @@ void impact_on_copies(struct store *store, const struct volume *volume, const st
 /* When @node is drained: tasks that have nowhere else to go, or whose data cannot follow them. */
 void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out);
 
+/* Append a line to @out for each task that a live drain of @node would restart without its memory.
+ */
+void impact_of_live_drain(struct daemon *d, const struct node *node, struct buf *out);
+
 /* What is dangerous about the shape that the cluster has. */
 void impact_of_shape(struct daemon *d, struct buf *out);
 

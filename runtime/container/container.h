@@ -39,6 +39,7 @@ struct container_state {
     pid_t pid;           /* of its first process, when running */
     bool paused;         /* running, and frozen (freeze.h) */
     bool asleep;         /* running, and frozen because it is idle (sleep.h); then not paused */
+    int64_t held_for;    /* paused or ended: the move that holds it (live_checkpoint.h), or 0 */
     int exit_code;       /* 0..255; 128 + signal */
     bool oom_killed;
     int64_t oom_kills;   /* processes of this run that the kernel killed for lack of memory */
@@ -64,13 +65,19 @@ bool container_is_damaged(struct runtime *rt, const char *id);
  * ("exec: \"foo\": not found"). */
 int container_start(struct runtime *rt, const char *id, int64_t run, struct err *err);
 
+/* Like container_start(), but continue the processes of the checkpoint that the container has
+ * received (live_checkpoint.h). The checkpoint is deleted, whatever the result. After a failure,
+ * no process of the container is left. */
+int container_restore(struct runtime *rt, const char *id, int64_t run, struct err *err);
+
 /* Have the shim kill the run at @boot_ms (CLOCK_BOOTTIME), even if this process dies. A later call
  * can postpone the deadline; 0 means none. Set it before the start. This writes a small file in the
  * run directory. Any thread. */
 int container_set_deadline(struct runtime *rt, const char *id, int64_t boot_ms, struct err *err);
 
 /* Send @signal (0: its stop signal) to its first process. ERR_NOTFOUND when it does not run. A
- * paused container is resumed for 0, SIGTERM and SIGKILL; any other signal stays pending. */
+ * paused container is resumed for 0, SIGTERM and SIGKILL; any other signal stays pending. One that
+ * a move holds is killed by those three. */
 int container_signal(struct runtime *rt, const char *id, int signal, struct err *err);
 
 /* The result of sending a stop signal. */

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/time/clock.h"
 #include "runtime/cri/common/call.h"
+#include "runtime/cri/container/checkpoint_archive.h"
 #include "runtime/cri/container/lifecycle.h"
 #include "runtime/cri/grpc/status.h"
 #include "runtime/cri/image/images.h"
@@ -32,6 +33,7 @@
     RUNTIME(ContainerStatus, cri_report_container, QUICK)                                          \
     RUNTIME(ListContainers, cri_list_containers, QUICK)                                            \
     RUNTIME(UpdateContainerResources, cri_update_container_resources, SLOW)                        \
+    RUNTIME(CheckpointContainer, cri_checkpoint_container, SLOW)                                   \
     RUNTIME(ReopenContainerLog, cri_reopen_container_log, SLOW)                                    \
                                                                                                    \
     /* exec, attach and port forwarding */                                                         \

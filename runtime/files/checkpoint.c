@@ -9,11 +9,13 @@
 #include "runtime/container/container.h"
 #include "runtime/container/lifecycle/freeze.h"
 #include "runtime/container/oci/oci.h"
+#include "runtime/image/image.h"
 
+#include <stdio.h>
 #include <unistd.h>
 
 enum {
-    CHECKPOINT_MS = 120000,
+    CHECKPOINT_MS = 300000,
     OUTPUT_MAX = 4096,
 };
 
@@ -28,12 +30,68 @@ static const char *last_line(struct buf *said)
     return *line ? line : "failed with no output";
 }
 
-static int run(struct runtime *rt, const char *id, const char *images, const char *work,
-               bool leave_running, struct err *err)
+char *checkpoint_read_error(const char *dir, const char *name)
+{
+    cleanup_free char *path = str_printf("%s/" CHECKPOINT_WORK "/%s", dir, name);
+    cleanup_free char *line = NULL;
+    char *error = NULL;
+    size_t size = 0;
+    FILE *log = fopen(path, "re");
+    /* "(00.05) Error (criu/files.c:94): TEXT". Its probes for optional programs fail quietly. */
+    while (log && !error && getline(&line, &size, log) > 0) {
+        const char *mark = strstr(line, " Error (");
+        const char *text = mark ? strstr(mark, "): ") : NULL;
+        if (text && !strstr(mark, "criu/util.c"))
+            error = str_printf("%.*s", (int)strcspn(text + 3, "\n"), text + 3);
+    }
+    if (log)
+        fclose(log);
+    return error;
+}
+
+/* Neither runc nor crun has options for all of these. Without cgroup-root, CRIU would restore the
+ * processes into the cgroup that they came from, where nobody looks for them. */
+int checkpoint_configure(const struct runtime *rt, const char *id, const char *dir,
+                         char ***ret_environment, struct err *err)
+{
+    cleanup_free char *group = container_group(rt, id);
+    cleanup_free char *work = str_printf("%s/" CHECKPOINT_WORK, dir);
+    cleanup_free char *path = str_printf("%s/criu.conf", work);
+    cleanup_free char *text = str_printf("tcp-close\nfile-locks\nnetwork-lock nftables\n"
+                                         "ghost-limit 1G\ncgroup-root %s\n",
+                                         group);
+    if (file_mkdirs(work, 0700, err) < 0 ||
+        file_write_fast(path, text, strlen(text), 0600, err) < 0)
+        return err->code;
+    char **environment = mem_alloc(3, sizeof(char *));
+    environment[0] = str_printf("PATH=%s", getenv("PATH") ?: "/usr/sbin:/usr/bin:/sbin:/bin");
+    environment[1] = str_printf("CRIU_CONFIG_FILE=%s", path);
+    *ret_environment = environment;
+    return 0;
+}
+
+static int explain_failure(const struct oci_runtime *oci, const char *dir, struct buf *said,
+                           struct err *err)
+{
+    cleanup_free char *cause = checkpoint_read_error(dir, "dump.log");
+    if (cause)
+        return err_set(err, ERR_UNSUPPORTED, "CRIU cannot checkpoint it: %s", cause);
+    return err_set(err, ERR_UNSUPPORTED,
+                   "%.32s cannot checkpoint: %.110s; this requires criu, an OCI runtime with "
+                   "criu support, and a kernel with CONFIG_CHECKPOINT_RESTORE",
+                   oci->version, last_line(said));
+}
+
+int checkpoint_dump(struct runtime *rt, const char *id, const char *dir, bool leave_running,
+                    int lock_fd, struct err *err)
 {
     const struct oci_runtime *oci = oci_of(rt, id);
     cleanup_free char *root = str_printf("%s/oci", rt->run_dir);
+    cleanup_free char *images = str_printf("%s/" CHECKPOINT_IMAGES, dir);
+    cleanup_free char *work = str_printf("%s/" CHECKPOINT_WORK, dir);
+    cleanup_free char *group = container_group(rt, id);
     cleanup_buf struct buf said = BUF_INIT;
+    const bool was_frozen = freeze_is_on(rt, group);
     const char *argv[] = {oci->path,
                           "--root",
                           root,
@@ -45,13 +103,26 @@ static int run(struct runtime *rt, const char *id, const char *images, const cha
                           leave_running ? "--leave-running" : id,
                           leave_running ? id : NULL,
                           NULL};
-    int code = 0;
-    int rv = process_run(argv, oci->hide, CHECKPOINT_MS, OUTPUT_MAX, &said, &code, err);
-    if (rv == 0 && code != 0)
-        rv = err_set(err, ERR_UNSUPPORTED,
-                     "%.32s cannot checkpoint: %.110s; this requires criu, an OCI runtime with "
-                     "criu support, and a kernel with CONFIG_CHECKPOINT_RESTORE",
-                     oci->version, last_line(&said));
+    char **environment = NULL;
+    if (file_remove_tree(images, err) < 0 || file_mkdirs(images, 0700, err) < 0 ||
+        checkpoint_configure(rt, id, dir, &environment, err) < 0)
+        return err->code;
+    const struct process p = {.argv = argv,
+                              .environment = (const char *const *)environment,
+                              .hide = oci->hide,
+                              .keep_fds = &lock_fd,
+                              .keep_n = lock_fd >= 0};
+    const struct process_io io = {.out = &said, .errors = &said, .max_bytes = OUTPUT_MAX};
+    const struct process_limits limits = {.timeout_ms = CHECKPOINT_MS, .kill_group = true};
+    int rv = process_communicate(&p, &io, &limits, err);
+    image_strings_free(environment);
+    if (rv > 0)
+        rv = explain_failure(oci, dir, &said, err);
+    /* What failed half way must not stay frozen. */
+    if (rv < 0 && !was_frozen && freeze_is_on(rt, group))
+        freeze_thaw(rt, group);
+    if (rv == 0 && was_frozen && leave_running && !freeze_is_on(rt, group))
+        rv = err_set(err, ERR_UNSUPPORTED, "%.32s has resumed the paused container", oci->version);
     return rv;
 }
 
@@ -72,20 +143,12 @@ int container_checkpoint(struct runtime *rt, const char *id, const char *name, b
     cleanup_free char *data = container_data_dir(rt, id);
     cleanup_free char *parent = str_printf("%s/checkpoints", data);
     cleanup_free char *dir = str_printf("%s/%s", parent, name);
-    cleanup_free char *images = str_printf("%s/images", dir);
-    cleanup_free char *work = str_printf("%s/work", dir);
-    cleanup_free char *group = container_group(rt, id);
     if (file_exists(dir))
         return err_set(err, ERR_EXISTS, "container %s already has a checkpoint named %s", id, name);
-    if ((rv = file_mkdirs(images, 0700, err)) == 0 && (rv = file_mkdirs(work, 0700, err)) == 0)
-        rv = run(rt, id, images, work, leave_running, err);
+    rv = checkpoint_dump(rt, id, dir, leave_running, -1, err);
     if (rv == 0)
         rv = file_sync_dir(parent, err);
-    if (rv < 0) {
-        /* What failed half way must not stay frozen. */
-        if (!state.paused && freeze_is_on(rt, group))
-            freeze_thaw(rt, group);
+    if (rv < 0)
         file_remove_tree(dir, NULL);
-    }
     return rv;
 }

@@ -88,7 +88,7 @@ static bool runs_on(struct runtime *rt, const char *id, const char *dir, const c
         mounts |= fileset_below(source, dir) || fileset_below(source, listed);
     }
     return mounts && container_state(rt, id, &state, NULL) == 0 &&
-           state.status == CONTAINER_RUNNING;
+           state.status == CONTAINER_RUNNING && state.held_for == 0;
 }
 
 int volume_check_idle(struct runtime *rt, const char *name, const char *directory,

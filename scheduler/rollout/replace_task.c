@@ -22,6 +22,7 @@
 enum {
     MOVED_STEADY_MS = 1000,      /* a revision that ran elsewhere has less to prove */
     SCALE_DOWN_WAIT_MS = 120000, /* at most: the remaining tasks may never serve */
+    LIVE_MOVE_MAX_MS = 600000,   /* for which a task stays frozen without its copy starting */
 };
 
 /* --- which revision --------------------------------------------------------------------------- */
@@ -128,6 +129,17 @@ static bool starts_first(const struct planner *planner, const struct service *se
         return false;
     return !service->spec.stops_first &&
            !spec_writes_storage(lookup_spec(&planner->lookup, service, old));
+}
+
+/* True if the task of @slot is to take its memory to a task of @revision. */
+static bool moves_live(const struct slots *slots, const struct slot *slot, int64_t revision)
+{
+    const struct view *view = slots->planner->view;
+    const struct service *service = slots_service(slots);
+    const struct task *old = slot->task;
+    return (old->move_is_live || slot->node->drain_is_live) &&
+           slots_is_leaving(slots, old, slot->node) && revision == old->revision &&
+           !live_move_obstacle(service, old, view->services, view->services_n);
 }
 
 bool replace_must_finish(const struct planner *planner, const struct service *service,
@@ -518,7 +530,8 @@ bool replace_task(struct slots *slots, struct slot *slot, enum replace_cause cau
     check(slot->state == SLOT_HELD && !slot->successor && !slot->held);
     const struct task *old = slot->task;
     const bool is_over = task_is_terminal(old->state);
-    const bool overlaps = starts_first(slots->planner, service, old, revision, cause);
+    const bool overlaps = !moves_live(slots, slot, revision) &&
+                          starts_first(slots->planner, service, old, revision, cause);
     const bool is_forced = cause == REPLACE_MOVE && slot->node->availability == AVAILABLE_DRAIN;
     if (awaits_work(slots, slot, cause) || (!is_over && slot->blocked) ||
         companion_goes_with_host(&slots->planner->lookup, service, old))
@@ -553,9 +566,36 @@ static void note_unready(struct slots *slots, const struct slot *slot, const cha
     slots_note_wait(slots, slot, waits_for)->waits_for_successor = !is_stuck;
 }
 
+/* The nodes go on by themselves, but a successor may wait for something that never comes. */
+static void watch_live_move(struct slots *slots, const struct task *held)
+{
+    const int64_t due_ms = held->live.began_ms + LIVE_MOVE_MAX_MS;
+    if (held->live.phase == LIVE_RESTORING)
+        return;
+    if (slots->planner->view->now_ms < due_ms)
+        planner_wake(slots->planner, due_ms);
+    else
+        planner_end(slots->planner, slots_service(slots), held, "it was not ready after %d minutes",
+                    LIVE_MOVE_MAX_MS / 60000);
+}
+
+static void hand_over(struct slots *slots, struct slot *slot)
+{
+    const struct task *held = slot->held;
+    if (moves_live(slots, slot, held->revision) && !held->renews_volumes)
+        planner_live_move(slots->planner, slots_service(slots), slot->task, held);
+    else
+        end_old(slots, slot,
+                held->revision == slot->task->revision ? REPLACE_MOVE : REPLACE_UPDATE);
+}
+
 void replace_hand_over(struct slots *slots)
 {
     for (struct slot *slot = slots->list; slot < slots->list + slots->n; slot++) {
+        if (slot->held && live_move_is_under_way(&slot->held->live)) {
+            watch_live_move(slots, slot->held);
+            continue;
+        }
         if (slot->state == SLOT_HELD && slot->successor && task_is_healthy(slot->successor) &&
             !task_listens_like(slot->successor, slot->task))
             note_unready(slots, slot, "it does not listen on its ports yet", false);
@@ -570,8 +610,7 @@ void replace_hand_over(struct slots *slots)
             planner_end(slots->planner, slots_service(slots), steal(&slot->held),
                         "another replica is not healthy");
         } else if (!awaits_work(slots, slot, REPLACE_UPDATE)) {
-            end_old(slots, slot,
-                    slot->held->revision == slot->task->revision ? REPLACE_MOVE : REPLACE_UPDATE);
+            hand_over(slots, slot);
         }
     }
 }

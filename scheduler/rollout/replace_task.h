@@ -17,6 +17,9 @@
  * Compose file sets no order (prefers_start_first), an update is treated like a move, unless the
  * service uses a device or a port of the node.
  *
+ * A live move is stop-first too, but the old task is frozen instead of ended, and the two nodes
+ * take the remaining steps (store/task/live_move.h).
+ *
  * Scaling down removes the highest slots, but their tasks keep running until a task of a remaining
  * slot serves.
  *

@@ -13,6 +13,7 @@ int64_t task_steady_ms(const struct task *task)
 bool task_takes_requests(const struct task *task)
 {
     return task->desired == DESIRED_RUN && task->state == TASK_RUNNING &&
+           task->live.phase == LIVE_NONE &&
            !(task->reason && *task->reason && reason_withdraws(reason_parse(task->reason)));
 }
 

@@ -272,7 +272,7 @@ static void bare(const char *name)
     cleanup_free char *bundle = container_state_dir(rt, id), *cgroup = container_group(rt, id);
     cleanup_free char *pid_file = str_printf("%s/" SHIM_FILE_PID, bundle);
     const struct oci_runtime *oci = oci_of(rt, id);
-    char **argv = oci->ops->run_argv(rt, oci, id, bundle);
+    char **argv = oci->ops->run_argv(rt, oci, id, bundle, NULL);
     int pipes[2];
     char line[3];
     must(cgroup_clear(rt, cgroup, 10000, &err));

@@ -145,6 +145,12 @@ add_cri() {
     tests+=("$build/bin/wherry-cri" "$build/tests/unit/runtime/pod_test")
 }
 
+# CRIU lists sockets of every family, and unpacks tmpfs with GNU tar. Debian 12's crun is built without it.
+add_criu() {
+    tools criu runc gzip
+    add_modules tcp_diag udp_diag unix_diag netlink_diag af_packet_diag
+}
+
 # The scripts of the end-to-end tests, with the tools and images that those of the network use.
 add_lab() {
     name=$LAB_IMAGE tests=("$build/tests/unit/runtime/wireguard_test")
@@ -155,6 +161,7 @@ add_lab() {
     add_modules wireguard sch_ingress cls_bpf nf_conntrack_bridge xfs
     [ -z "${LAB_SLEEP:-}" ] || add_sleep
     [ -z "${LAB_CRI:-}" ] || add_cri
+    [ -z "${LAB_CRIU:-}" ] || add_criu
     (cd "$here/../.." && cp -r --parents deploy/demo tests/e2e tests/bench tests/vm "$root/wherry/")
     cp "$here/../e2e/lib/vm/lab_init.sh" "$root/wherry/guest.sh"
     mkdir "$root/wherry/build/images"

@@ -237,8 +237,11 @@ void api_node_set(struct api_call *c, const void *request)
         return;
     change.node_id = node.id;
     change.node.availability = (enum availability)value;
+    change.node.drain_is_live = r->live;
     if (!r->yes && change.node.availability == AVAILABLE_DRAIN)
         impact_of_drain(c->daemon, &node, &warning);
+    if (!r->yes && r->live)
+        impact_of_live_drain(c->daemon, &node, &warning);
     record_release(&node_type, &node);
     change_or_warn(c, &warning, CHANGE_NODE_UPDATE, &change, on_changed);
 }

@@ -232,7 +232,8 @@ static void move(struct api_call *c, const struct task_move_request *r,
                  const struct object_name *name)
 {
     struct store *store = c->daemon->store;
-    struct change_task_move change = {.node_id = -1, .reason = (char *)(uintptr_t)CAUSE_MANUAL};
+    struct change_task_move change = {
+        .node_id = -1, .reason = (char *)(uintptr_t)CAUSE_MANUAL, .is_live = r->live};
     struct node node;
     if (!name->service || name->slot == 0) {
         api_fail_with(c, ERR_INVALID, "invalid task name '%.60s': expected STACK.SERVICE.SLOT",

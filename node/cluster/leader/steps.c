@@ -31,6 +31,12 @@ void step_to_change(const struct step *step, struct step_change *ret)
                                                    .reason = reason,
                                                    .is_optional = step->is_optional};
         break;
+    case STEP_LIVE_MOVE:
+        ret->kind = CHANGE_LIVE_MOVE;
+        ret->body.live_move = (struct change_live_move){.task_id = step->task_id,
+                                                        .phase = LIVE_CHECKPOINTING,
+                                                        .successor_id = step->successor_id};
+        break;
     case STEP_ROLLOUT:
         ret->kind = CHANGE_ROLLOUT_SET;
         ret->body.rollout = (struct change_rollout_set){.service_id = step->service_id,

@@ -15,6 +15,7 @@ struct step_change {
         struct change_task_create create;
         struct change_task_release release;
         struct change_task_move move;
+        struct change_live_move live_move;
         struct change_rollout_set rollout;
         struct change_task_end end;
         struct change_task_remove remove;

@@ -9,6 +9,7 @@
 #include "node/common/daemon.h"
 #include "node/common/data_loss_check_input.h"
 #include "runtime/common/tree_size.h"
+#include "runtime/container/lifecycle/live_checkpoint.h"
 #include "runtime/drbd/read_former_copy.h"
 #include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/old_data.h"
@@ -58,14 +59,24 @@ static struct volume_source *volume_sources; /* a process has one daemon */
 
 /* --- the job ---------------------------------------------------------------------------------- */
 
+static int open_files(struct volume_source *s, bool is_old_data)
+{
+    struct runtime *rt = s->daemon->runtime;
+    if (s->request.live_move != 0)
+        return live_checkpoint_open(rt, s->volume.key, s->request.live_move,
+                                    (enum checkpoint_part)s->request.part, &s->err);
+    return (is_old_data ? old_copy_open : volume_open)(rt, s->volume.key, &s->err);
+}
+
 /* What was read counts only if it is still the volume, and nothing could write to it. */
 static int check_source(struct volume_source *s)
 {
     struct runtime *rt = s->daemon->runtime;
     struct stat before, now;
-    cleanup_close int fd = volume_open(rt, s->volume.key, &s->err);
-    if (fd < 0 || storage_identity_check(rt, &s->volume, &s->err) < 0 ||
-        volume_check_idle(rt, s->volume.key, NULL, !s->is_last, &s->err) < 0)
+    cleanup_close int fd = open_files(s, false);
+    if (fd < 0 || (s->request.live_move == 0 &&
+                   (storage_identity_check(rt, &s->volume, &s->err) < 0 ||
+                    volume_check_idle(rt, s->volume.key, NULL, !s->is_last, &s->err) < 0)))
         return s->err.code;
     if (s->fd < 0)
         s->fd = steal_fd(&fd);
@@ -88,8 +99,7 @@ static int begin_pass(struct volume_source *s)
     if (check_source(s) < 0)
         return s->err.code;
     if (!s->reader) {
-        s->files_fd = (s->request.is_old_data ? old_copy_open : volume_open)(
-            s->daemon->runtime, s->volume.key, &s->err);
+        s->files_fd = open_files(s, s->request.is_old_data);
         if (s->files_fd < 0)
             return s->err.code;
         cleanup_free char *path = str_printf("/proc/self/fd/%d/.", s->files_fd);
@@ -108,7 +118,7 @@ static int end_last_pass(struct volume_source *s)
 {
     struct runtime *rt = s->daemon->runtime;
     cleanup_free char *reason = str_printf("copied to %s", s->node);
-    if (!s->request.is_old_data) {
+    if (!s->request.is_old_data && s->request.live_move == 0) {
         old_data_note(rt, s->volume.key, s->volume.key, reason, &(struct err){0});
         storage_identity_set_moved(rt, &s->volume, s->node);
     }

@@ -26,7 +26,9 @@ struct transfer_request {
     bool is_last;         /* this is the last pass */
     int64_t operation_id; /* the move that must first stop the volume's tasks, or 0 */
     bool is_old_data;     /* the volume is a leftover copy; see transfer_expect_old_data() */
-    bool closes;          /* the transfer is over */
+    int64_t live_move;    /* unless 0, @volume is a container; see transfer_expect_checkpoint() */
+    int64_t part;
+    bool closes; /* the transfer is over */
 } RECORD(transfer_request);
 
 struct transfer_piece {

@@ -154,6 +154,12 @@ void transfer_expect_old_data(struct transfer *t)
     t->request.is_old_data = true;
 }
 
+void transfer_expect_checkpoint(struct transfer *t, int64_t live_move, int part)
+{
+    t->request.live_move = live_move;
+    t->request.part = part;
+}
+
 void transfer_free(struct transfer *t, bool tells_source)
 {
     if (!t)

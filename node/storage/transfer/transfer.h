@@ -39,6 +39,10 @@ int transfer_new(struct runtime *rt, struct exchanges *exchanges, int64_t node_i
  * disk image of a replicated volume instead of a directory. */
 void transfer_expect_old_data(struct transfer *transfer);
 
+/* Declare that the source is not a volume, but the container of that name, which is held for
+ * @live_move. @part says which of its directories is copied (live_checkpoint.h). */
+void transfer_expect_checkpoint(struct transfer *transfer, int64_t live_move, int part);
+
 /* Copy the volume while tasks still write to it. Passes are repeated until another one would hardly
  * reduce what is left for transfer_finish(). Fails at once if there is no room, the volume has lost
  * its data, or a standalone container uses it. After any failure, the transfer can only be freed.

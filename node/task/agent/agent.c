@@ -88,6 +88,7 @@ void agent_free(struct agent *a)
     sleep_release(a);
     slot_gate_reset(a);
     task_drain_release(a);
+    free(a->live.error);
     free(a->health_log);
     free(a->netns);
     free(a);
@@ -606,7 +607,8 @@ static void on_run_ended(struct agent *a, struct run_end end)
 
 /* --- runs ------------------------------------------------------------------------------------- */
 
-static void on_running(struct agent *a)
+/* A program that @is_restored has started long ago, and goes on as healthy as it was. */
+static void on_running(struct agent *a, bool is_restored)
 {
     a->phase = AGENT_RUN;
     a->killed = false;
@@ -620,7 +622,10 @@ static void on_running(struct agent *a)
     } else {
         listening_begin(a);
         health_begin(a);
-        hooks_begin(a);
+        if (is_restored)
+            health_continue(a);
+        else
+            hooks_begin(a);
         agent_say(a, TASK_RUNNING, REASON_NONE, "");
         gates_on_running(a);
     }
@@ -629,8 +634,13 @@ static void on_running(struct agent *a)
 
 void agent_on_started(struct agent *a, const struct err *err)
 {
+    const bool is_restore = live_gate_restores(a);
+    if (is_restore)
+        live_gate_on_restored(a, err);
     if (err->code == 0) {
-        on_running(a);
+        on_running(a, is_restore);
+    } else if (is_restore) {
+        log_warn("node", "restore %s: %s", a->id, err->msg); /* the old task goes on */
     } else if (spec_is_standalone(&a->spec) && a->run == a->spec.solo.run) {
         struct run_end end = run_end_of_failed_start(err);
         cleanup_free char *message = str_printf(SOLO_NOT_STARTED "%s", err->msg);
@@ -722,9 +732,11 @@ void agent_on_looked(struct agent *a, const struct err *err, const struct contai
         log_warn("node", "inspect %s: %s", a->id, err->msg);
         return;
     }
+    if (err->code == 0)
+        live_gate_on_state(a, state);
     if (err->code == 0 && state->status == CONTAINER_RUNNING) {
         note_oom_kills(a, state->oom_kills);
-        note_pause(a, state->paused);
+        note_pause(a, state->paused && state->held_for == 0);
         sleep_on_looked(a, state->asleep);
     } else if (err->code == 0 && a->phase == AGENT_RUN && a->step != 0 &&
                state->steps_done >= a->step) {
@@ -997,7 +1009,8 @@ static void adopt_running(struct agent *a)
     health_begin(a);
     if (a->task.health == HEALTH_HEALTHY && !sleep_is_hidden(a))
         a->health = HEALTH_HEALTHY; /* until a check says otherwise */
-    if (a->task.state != TASK_RUNNING || a->task.health == HEALTH_STARTING)
+    if ((a->task.state != TASK_RUNNING || a->task.health == HEALTH_STARTING) &&
+        !live_move_is_under_way(&a->task.live))
         hooks_begin(a);
     if (unhealthy)
         a->health = HEALTH_UNHEALTHY;
@@ -1018,6 +1031,7 @@ void agent_adopt(struct agent *a, const struct container_state *state)
     /* They may have changed meanwhile. */
     a->files_due = a->spec.configs_n + a->spec.secrets_n > 0 || task_files_are_live(&a->spec) ||
                    docker_socket_is_wanted(&a->spec);
+    live_gate_on_state(a, state);
     a->step = state->step;
     a->ready &= state->run <= a->run && state->status != CONTAINER_RUNNING;
     if (state->run > a->run)
@@ -1042,6 +1056,11 @@ void agent_adopt(struct agent *a, const struct container_state *state)
 }
 
 /* --- steps ------------------------------------------------------------------------------------ */
+
+static bool pauses_checks(const struct agent *a)
+{
+    return sleep_pauses_checks(a) || live_gate_pauses_checks(a);
+}
 
 /* Begin the job that this phase asks for. */
 static void step_work(struct agent *a, int64_t now)
@@ -1114,7 +1133,7 @@ void agent_step(struct agent *a)
         a->has_netns = true;
     }
     step_work(a, now);
-    if (a->phase == AGENT_RUN && a->step == 0 && !sleep_pauses_checks(a) && hooks_post_start(a))
+    if (a->phase == AGENT_RUN && a->step == 0 && !pauses_checks(a) && hooks_post_start(a))
         health_step(a);
     report_problem(a);
     a->owner->on_stepped(a);
@@ -1128,8 +1147,9 @@ int64_t agent_due_ms(const struct agent *a)
     if (agent_is_running(a) && (due == 0 || a->poll_ms < due || a->killed))
         due = a->poll_ms;
     const int64_t check_ms = health_due_ms(a);
-    if (a->phase == AGENT_RUN && check_ms && !a->checking && !sleep_pauses_checks(a) &&
-        check_ms < due)
+    if (a->phase == AGENT_RUN && check_ms && !a->checking && !pauses_checks(a) && check_ms < due)
         due = check_ms;
+    if (a->live.retry_ms != 0 && (due == 0 || a->live.retry_ms < due))
+        due = a->live.retry_ms;
     return due;
 }

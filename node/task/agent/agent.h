@@ -26,6 +26,7 @@
 #include "node/task/agent/agent_problem.h"
 #include "node/task/agent/agent_task_source.h"
 #include "node/task/gates/gate.h"
+#include "node/task/gates/live_move_gate.h"
 #include "node/task/storage/slot_data_gate.h"
 #include "runtime/container/container.h"
 #include "store/model.h"
@@ -95,6 +96,7 @@ struct agent {
 
     bool shutdown_noted; /* shutdown.h's */
     struct slot_gate slot;
+    struct live_gate live;
     struct hooks *hooks;     /* under way (hooks.h), or NULL */
     struct sleeper *sleeper; /* sleep.h's, or NULL */
     struct drain *drain;     /* DRAIN: waits for requests (task_drain.h); NULL: only for due_ms */
@@ -241,6 +243,10 @@ void health_learn(struct agent *a, const struct health_spec *health);
 
 /* A run began: the first check is due after one interval. */
 void health_begin(struct agent *a);
+
+/* After health_begin(): the run continues one that has served, so it is healthy until a check says
+ * otherwise. */
+void health_continue(struct agent *a);
 
 /* Boot time of its next check of any kind; 0: none. */
 int64_t health_due_ms(const struct agent *a);

@@ -65,7 +65,8 @@ struct agent_job {
     int64_t run;
     int64_t step; /* that is started (agent_init_containers.h) */
     bool skips_shared;
-    bool starts; /* a start, not what comes before one */
+    bool restores; /* the start continues a checkpoint */
+    bool starts;   /* a start, not what comes before one */
     int64_t deadline_ms;
     int64_t due_ms; /* of the end of its grace */
     int64_t grace_ms;
@@ -190,6 +191,7 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
     job->partner_task = a->task.partner_task;
     job->run_dir = str_copy(a->daemon->run_dir);
     job->run = a->run;
+    job->restores = live_gate_restores(a);
     job->done = done;
     job->giving_up = &a->daemon->giving_up;
     job->deadline_ms = a->deadline_ms;
@@ -633,7 +635,7 @@ static void start_prepared(struct agent_job *job, char *const *paths)
         err_set(&job->err, ERR_NOTFOUND, "its configs and secrets must be written again");
         return;
     }
-    if (!options_have_vm(&job->spec.options) &&
+    if (!options_have_vm(&job->spec.options) && !job->restores &&
         container_set_deadline(job->runtime, job->id, job->deadline_ms, &job->err) < 0)
         return;
     if (task_files_follow_links(&job->beside, paths, &job->err) < 0)
@@ -645,7 +647,8 @@ static void start_prepared(struct agent_job *job, char *const *paths)
         return;
     if (job->step != 0)
         start_step(job, paths);
-    else if (container_start(job->runtime, job->id, job->run, &job->err) == 0)
+    else if ((job->restores ? container_restore : container_start)(job->runtime, job->id, job->run,
+                                                                   &job->err) == 0)
         container_prepare_halt(job->runtime, job->id, job->grace_ms);
 }
 
@@ -655,8 +658,8 @@ static void work_start(void *arg)
     size_t n = job->spec.mounts_n;
     char **paths = mem_alloc(n, sizeof(*paths)); /* what is mounted may have gone */
     job->starts = true;
-    if (task_pod_next_step(job->runtime, job->id, &job->spec, job->skips_shared, &job->step,
-                           &job->err) == 0 &&
+    if ((job->restores || task_pod_next_step(job->runtime, job->id, &job->spec, job->skips_shared,
+                                             &job->step, &job->err) == 0) &&
         prepare_mounts(job, paths) == 0 &&
         task_pod_prepare_scratch(job->runtime, job->id, scratch_owner(job), &job->spec, job->step,
                                  &job->err) == 0)
@@ -681,8 +684,8 @@ static void done_start(struct agent_job *job)
     agent_on_started(job->agent, &job->err);
 }
 
-/* A boot can take minutes, and must not keep other tasks from starting and stopping. Its deadline
- * is written here, because the lease is renewed while the job waits. */
+/* A boot or a restore can take minutes, and must not keep other tasks from starting and stopping.
+ * Its deadline is written here, because the lease is renewed while the job waits. */
 static void run_boot(struct agent *a)
 {
     struct daemon *d = a->daemon;
@@ -693,7 +696,7 @@ static void run_boot(struct agent *a)
 
 void agent_run_start(struct agent *a)
 {
-    if (options_have_vm(&a->spec.options))
+    if (options_have_vm(&a->spec.options) || live_gate_restores(a))
         run_boot(a);
     else
         run(a, work_start, done_start, true);

@@ -86,6 +86,7 @@ struct gate {
     X(shutdown_gate)   /* stops the task when the machine shuts down */                            \
     X(stop_order_gate) /* tasks that depend on this task stop first */                             \
     X(sidecar_gate)    /* start order of sidecars; they need what the gates above prepare */       \
+    X(live_gate)       /* freezes a task that moves with its memory, and restores its successor */ \
     X(once_gate)       /* must be last: a run-once task waits until it is recorded as ready */
 
 #define DECLARE_GATE(name) extern const struct gate name;

@@ -23,7 +23,7 @@ static struct ruling check_turn(const struct agent *a, enum gate_stage stage)
     if (task_is_terminal(a->task.state) && (stage == STAGE_WANTED || stage == STAGE_RUN))
         return ruling_of(stage == STAGE_RUN ? GATE_SUSPEND : GATE_WAIT, REASON_STOPPING,
                          "it has already ended");
-    if (stage != STAGE_WANTED || a->task.desired != DESIRED_READY)
+    if (stage != STAGE_WANTED || a->task.desired != DESIRED_READY || live_gate_has_turn(a))
         return RULING_GO;
     return ruling_of(GATE_WAIT, REASON_READY, "ready; waiting for its turn");
 }

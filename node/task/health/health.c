@@ -92,6 +92,14 @@ void health_begin(struct agent *a)
     plan_check(a);
 }
 
+void health_continue(struct agent *a)
+{
+    a->startup_passed = true;
+    if (a->health == HEALTH_STARTING)
+        a->health = HEALTH_HEALTHY;
+    plan_check(a);
+}
+
 /* --- the check of an adopted task's image ----------------------------------------------------- */
 
 struct learn_job {

@@ -77,7 +77,7 @@ static bool has_writer(const struct agent *a)
         const struct task *t = &tasks[i];
         cleanup_of(node) struct node node = {0};
         found = t->id != a->task_id && t->slot == a->task.slot && t->desired != DESIRED_READY &&
-                !task_is_terminal(t->state) &&
+                !task_is_terminal(t->state) && t->id != a->task.live.other_task &&
                 store_get(store, TABLE_NODE, t->node_id, &node) == 0 && node.status == NODE_UP;
     }
     record_free_list(&task_type, tasks, n);
@@ -168,6 +168,11 @@ static void claim(struct agent *a, enum slot_outcome outcome, const struct slot_
                                        .outcome = outcome,
                                        .from_node = from->node,
                                        .from_generation = from->generation};
+    if (outcome == SLOT_COPIED && live_gate_has_turn(a)) {
+        a->slot.has_copy = true;
+        reconcile_wake(a->daemon->task->reconcile);
+        return;
+    }
     if (a->slot.claiming || clock_boot_ms() < a->slot.retry_ms)
         return;
     if (outcome == SLOT_KEPT) {
@@ -603,7 +608,7 @@ static void get_data(struct agent *a)
     }
     cleanup_of(slot_data) struct slot_data data = {0};
     bool foreign = gate->mounts.targets_n > 0 && find_data(a, &data) && !owns(a, &data);
-    if (foreign && a->run == 0)
+    if (foreign && a->run == 0 && !gate->has_copy)
         take_over(a, &data);
     else
         prepare_volumes(a, foreign ? NULL : &data.current);

@@ -44,6 +44,7 @@ struct slot_gate {
     /* The old task was started by release 0.9.0 or earlier, so its data is moved into volumes only
      * when it ends (slot_mounts.h). */
     bool follows_legacy;
+    bool has_copy;          /* the data is here, and the end of a live move will claim it */
     struct slot_move *move; /* the copy from another node that is under way, or NULL */
     bool awaits_move; /* @move is copying the last changes, and the agent is busy until it ends */
 };

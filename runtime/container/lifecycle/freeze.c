@@ -7,6 +7,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
 #include "runtime/container/lifecycle/idle_sleep.h"
+#include "runtime/container/lifecycle/live_checkpoint.h"
 #include "runtime/container/oci/vm_guest.h"
 
 #include <time.h>
@@ -130,6 +131,8 @@ int container_resume(struct runtime *rt, const char *id, struct err *err)
     int rv = check_runs(rt, id, err);
     if (rv < 0)
         return rv;
+    if (live_checkpoint_holds(rt, id))
+        return err_set(err, ERR_CONFLICT, "container %s is moving to another node", id);
     container_wake(rt, id);
     cleanup_free char *group = container_group(rt, id);
     cleanup_free char *dir = freezer_dir(rt, group, &v2);

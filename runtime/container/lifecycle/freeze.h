@@ -19,7 +19,8 @@ struct runtime;
  * not run; ERR_TIMEOUT when its processes cannot be frozen within 10 s: then none is. */
 int container_pause(struct runtime *rt, const char *id, struct err *err);
 
-/* Let them go on. Fine when it is not paused. ERR_NOTFOUND when it does not run. */
+/* Let them go on. Fine when it is not paused. ERR_NOTFOUND when it does not run, ERR_CONFLICT while
+ * a move holds it (live_checkpoint.h). */
 int container_resume(struct runtime *rt, const char *id, struct err *err);
 
 /* --- for the other files of runtime/ ---------------------------------------------------------- */

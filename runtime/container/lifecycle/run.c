@@ -38,8 +38,10 @@
 #include "runtime/container/expand_variables.h"
 #include "runtime/container/inspect/pod_log.h"
 #include "runtime/container/joined_namespaces.h"
+#include "runtime/container/lifecycle/freeze.h"
 #include "runtime/container/lifecycle/idle_sleep.h"
 #include "runtime/container/lifecycle/init_container_step.h"
+#include "runtime/container/lifecycle/live_checkpoint.h"
 #include "runtime/container/lifecycle/shim_answer.h"
 #include "runtime/container/lifecycle/start_oom_risk.h"
 #include "runtime/container/lifecycle/state.h"
@@ -54,6 +56,7 @@
 #include "runtime/container/mounts/volume_fill.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/container/oci/vm_guest.h"
+#include "runtime/files/checkpoint.h"
 #include "runtime/image/image.h"
 #include "runtime/shim/protocol.h"
 
@@ -92,7 +95,14 @@ struct start {
     int root_fd;   /* the container's root: the same, unless it has a user namespace */
     uint32_t base; /* its first id, 0 without one */
     struct joined joined;
+    const char *checkpoint; /* the directory that is restored, or NULL */
 };
+
+/* A boot and a restore may take minutes. */
+static bool is_slow(const struct start *s)
+{
+    return s->oci->vm || s->checkpoint;
+}
 
 static void start_release(struct start *s)
 {
@@ -468,7 +478,7 @@ static int launch(struct start *s, int status_fd, struct err *err)
 {
     cleanup_free char *program = str_printf("%s/wherry-shim", s->rt->program_dir);
     cleanup_free char *run = str_printf("%lld", (long long)s->run);
-    cleanup_free char *log = log_argument(s->rt, &s->record.spec, s->oci->vm);
+    cleanup_free char *log = log_argument(s->rt, &s->record.spec, is_slow(s));
     const char *oom_name = s->rt->cgroup_mode == CGROUP_V2 ? "memory.events" : "memory.oom_control";
     cleanup_free char *oom = s->oci->vm ? str_printf("%s/" VM_DIR "/" VM_USAGE, s->state_dir)
                                         : cgroup_file(s->rt, "memory", s->group, oom_name);
@@ -484,15 +494,19 @@ static int launch(struct start *s, int status_fd, struct err *err)
     int rv = cgroup_make(s->rt, shims, err);
     if (rv == 0 && !systemd_is_scope(s->group))
         rv = cgroup_make(s->rt, groups, err);
+    char **environment = NULL;
+    if (rv == 0 && s->checkpoint)
+        rv = checkpoint_configure(s->rt, s->id, s->checkpoint, &environment, err);
     if (rv < 0)
         return rv;
     cgroup_forbid_swap(s->rt, shims);
     int join_fds[CGROUP_MOUNTS_MAX];
     size_t join_n = cgroup_open_procs(s->rt, shims, join_fds);
-    char **oci = s->oci->ops->run_argv(s->rt, s->oci, s->id, s->state_dir);
+    char **oci = s->oci->ops->run_argv(s->rt, s->oci, s->id, s->state_dir, s->checkpoint);
     const char **argv = shim_argv(s, oci, owned);
     const int keep[] = {status_fd, s->mount_fd};
     struct process p = {.argv = argv,
+                        .environment = (const char *const *)environment,
                         .keep_fds = keep,
                         .keep_n = ARRAY_SIZE(keep),
                         .join_fds = join_fds,
@@ -502,6 +516,7 @@ static int launch(struct start *s, int status_fd, struct err *err)
         close(join_fds[i]);
     free(argv);
     image_strings_free(oci);
+    image_strings_free(environment);
     return rv;
 }
 
@@ -556,7 +571,7 @@ static int start_run(struct start *s, struct err *err)
     close(pipes[1]);
     cleanup_free char *log = str_printf("%s/" SHIM_FILE_OCI_LOG, s->state_dir);
     if (rv == 0)
-        rv = shim_answer_read(answer, s->oci->vm ? SHIM_BOOT_MAX_MS : SHIM_START_MAX_MS, log, err);
+        rv = shim_answer_read(answer, is_slow(s) ? SHIM_BOOT_MAX_MS : SHIM_START_MAX_MS, log, err);
     container_end_start(starting);
     if (rv < 0)
         record_failure(s);
@@ -602,8 +617,9 @@ static int find_image(struct start *s, struct err *err)
     return step_create(s->rt, s->id, s->record.spec.image, &s->image, &s->layer_dir, err);
 }
 
-int container_start_step(struct runtime *rt, const char *id, int64_t run, int64_t step,
-                         const struct container_spec *spec, struct err *err)
+static int start_container(struct runtime *rt, const char *id, int64_t run, int64_t step,
+                           const struct container_spec *spec, const char *checkpoint,
+                           struct err *err)
 {
     struct start s;
     int rv = step != 0 ? container_check(spec, err) : 0;
@@ -612,6 +628,7 @@ int container_start_step(struct runtime *rt, const char *id, int64_t run, int64_
     cgroup_warm(rt);
     s.run = run;
     s.step = step;
+    s.checkpoint = checkpoint;
     if (step != 0) {
         record_release(&container_spec_type, &s.record.spec);
         record_copy(&container_spec_type, spec, &s.record.spec);
@@ -625,9 +642,29 @@ int container_start_step(struct runtime *rt, const char *id, int64_t run, int64_
         (step == 0 || s.before.steps_done > 0 || (rv = fill_for_steps(rt, id, err)) == 0) &&
         (rv = joined_init(&s.joined, rt, &s.record.spec, err)) == 0 && (rv = prepare(&s, err)) == 0)
         rv = start_run(&s, err);
-    if (rv < 0)
+    if (rv < 0 && !checkpoint)
         err_wrap(err, "start container %s", id);
     start_release(&s);
+    return rv;
+}
+
+int container_start_step(struct runtime *rt, const char *id, int64_t run, int64_t step,
+                         const struct container_spec *spec, struct err *err)
+{
+    return start_container(rt, id, run, step, spec, NULL, err);
+}
+
+int container_restore(struct runtime *rt, const char *id, int64_t run, struct err *err)
+{
+    cleanup_free char *dir = live_checkpoint_dir(rt, id);
+    cleanup_free char *group = container_group(rt, id);
+    int rv = start_container(rt, id, run, 0, NULL, dir, err);
+    cleanup_free char *cause = rv < 0 ? checkpoint_read_error(dir, "restore.log") : NULL;
+    if (cause)
+        err_set(err, rv, "CRIU: %s", cause);
+    if (rv == 0) /* CRIU may restore the state of the freezer too */
+        freeze_thaw(rt, group);
+    file_remove_tree(dir, NULL);
     return rv;
 }
 

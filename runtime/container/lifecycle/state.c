@@ -27,6 +27,7 @@
 #include "runtime/container/lifecycle/host_shutdown.h"
 #include "runtime/container/lifecycle/idle_sleep.h"
 #include "runtime/container/lifecycle/init_container_step.h"
+#include "runtime/container/lifecycle/live_checkpoint.h"
 #include "runtime/container/oci/vm_guest.h"
 #include "runtime/shim/protocol.h"
 
@@ -267,6 +268,8 @@ int container_state(struct runtime *rt, const char *id, struct container_state *
         cgroup_kill(rt, group, 0);
     }
     step_read(rt, id, &state);
+    if (state.paused || (state.status != CONTAINER_RUNNING && state.run > 0))
+        state.held_for = live_checkpoint_move(rt, id);
     *ret_state = state;
     return 0;
 }
@@ -283,6 +286,8 @@ int container_signal(struct runtime *rt, const char *id, int number, struct err 
     struct container_state state = read_state(rt, id);
     if (state.status != CONTAINER_RUNNING || state.pid <= 0)
         return err_set(err, ERR_NOTFOUND, "container %s is not running", id);
+    if (ends && state.paused && live_checkpoint_holds(rt, id))
+        return container_kill(rt, id, err);
     /* The shim reaps its process after the exit is written: while the state says running, the
      * number is still the process's own. */
     cleanup_close int fd = (int)syscall(SYS_pidfd_open, state.pid, 0);

@@ -7,6 +7,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/common/oci_json.h"
 #include "runtime/common/systemd_cgroup.h"
+#include "runtime/files/checkpoint.h"
 #include "runtime/image/image.h"
 #include "runtime/shim/protocol.h"
 
@@ -48,7 +49,7 @@ static char **start_argv(const struct runtime *rt, const struct oci_runtime *oci
 }
 
 static char **run_argv(const struct runtime *rt, const struct oci_runtime *oci, const char *id,
-                       const char *bundle)
+                       const char *bundle, const char *checkpoint)
 {
     size_t n = 0;
     cleanup_free char *log = str_printf("%s/" SHIM_FILE_OCI_LOG, bundle);
@@ -57,7 +58,13 @@ static char **run_argv(const struct runtime *rt, const struct oci_runtime *oci, 
     cleanup_free char *group = container_group(rt, id);
     if (systemd_is_scope(group))
         add(&argv, &n, "--systemd-cgroup");
-    add(&argv, &n, "run");
+    add(&argv, &n, checkpoint ? "restore" : "run");
+    if (checkpoint) {
+        cleanup_free char *images = str_printf("--image-path=%s/" CHECKPOINT_IMAGES, checkpoint);
+        cleanup_free char *work = str_printf("--work-path=%s/" CHECKPOINT_WORK, checkpoint);
+        add(&argv, &n, images);
+        add(&argv, &n, work);
+    }
     add(&argv, &n, "--detach");
     add(&argv, &n, "--bundle");
     add(&argv, &n, bundle);

@@ -25,9 +25,10 @@ struct runtime;
 
 /* What one can do. Command lines are NULL-terminated; free them with image_strings_free(). */
 struct oci_ops {
-    /* That creates and starts container @id of @bundle and returns. */
+    /* That creates and starts container @id of @bundle and returns. Unless @checkpoint is NULL, it
+     * restores that directory (checkpoint.h) instead of executing the program. */
     char **(*run_argv)(const struct runtime *rt, const struct oci_runtime *oci, const char *id,
-                       const char *bundle);
+                       const char *bundle, const char *checkpoint);
     /* That runs @argv in container @id and waits for it. */
     char **(*exec_argv)(const struct runtime *rt, const struct oci_runtime *oci, const char *id,
                         const char *pid_file, const char *const *argv);

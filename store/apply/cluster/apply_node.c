@@ -422,6 +422,9 @@ static int update_node(struct apply *apply, const struct change_node_update *cha
     if (change->set_availability) {
         node->availability = change->node.availability;
         node->paused_by_hold = false;
+        /* Whoever repeats a drain to follow it must not cost the tasks their memory. */
+        node->drain_is_live = node->availability == AVAILABLE_DRAIN &&
+                              (node->drain_is_live || change->node.drain_is_live);
     }
     const struct label_edit edit = {.add = change->add_labels,
                                     .add_n = change->add_labels_n,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What people do to services and tasks by hand: stop, start, restart, roll back, remove, move. */
 #include "store/apply/apply.h"
+#include "store/apply/task/apply_live_move.h"
 
 #include "base/base.h"
 #include "base/reason.h"
@@ -144,6 +145,7 @@ static void cancel_failed_drain(struct apply *apply, const struct task *task, in
         node.availability != AVAILABLE_DRAIN || !str_equal(node.name, data.current.node))
         return;
     node.availability = AVAILABLE_ACTIVE;
+    node.drain_is_live = false;
     apply_put(apply, TABLE_NODE, &node);
     apply_event_as(apply, EVENT_ERROR, "node", node.name, "drain canceled: %s: %s", name,
                    str_or_empty(task->message));
@@ -160,6 +162,7 @@ static int give_up_move(struct apply *apply, const struct task *held, struct err
             continue;
         cleanup_free char *title = task_title(old);
         old->move_to = 0;
+        old->move_is_live = false;
         free(old->move_reason);
         old->move_reason = str_copy(str_or_empty(held->message));
         apply_put(apply, TABLE_TASK, old);
@@ -201,6 +204,10 @@ static int move_task(struct apply *apply, struct task *task, const struct change
                        task->slot);
     if (change->node_id == task->node_id)
         return err_set(err, ERR_INVALID, "task %s is already on that node", title);
+    if (live_move_is_under_way(&task->live))
+        return err_set(err, ERR_CONFLICT, "task %s is already moving with its memory", title);
+    if (change->is_live && live_move_check(apply, &service, task, err) < 0)
+        return err->code;
     if (change->node_id > 0) {
         cancel_failed_drain(apply, task, change->node_id);
         if (task->desired == DESIRED_READY &&
@@ -212,6 +219,7 @@ static int move_task(struct apply *apply, struct task *task, const struct change
     }
     task->move_to = change->node_id < 0 ? -1 : change->node_id;
     task->move_is_optional = change->is_optional;
+    task->move_is_live = change->is_live && task->move_to != 0;
     free(task->move_reason);
     task->move_reason = str_copy(str_or_empty(change->reason));
     apply_put(apply, TABLE_TASK, task);

@@ -53,6 +53,11 @@ static void end_tasks(struct apply *apply, int64_t service_id, const struct slot
         if (!in_slot || task->desired == DESIRED_END ||
             (spare && task->volume_generation == data->current.generation))
             continue;
+        if (live_move_is_under_way(&task->live)) { /* that changes the other task's row too */
+            struct change_task_end end = {.task_id = task->id, .reason = (char *)(uintptr_t)reason};
+            apply_task_end(apply, &end, &(struct err){0});
+            continue;
+        }
         cleanup_free char *title = task_title(task);
         task->desired = DESIRED_END;
         apply_put(apply, TABLE_TASK, task);

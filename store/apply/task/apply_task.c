@@ -4,6 +4,7 @@
 #include "store/apply/network/address.h"
 #include "store/apply/network/address6.h"
 #include "store/apply/storage/apply_host_path.h"
+#include "store/apply/task/apply_live_move.h"
 #include "store/apply/task/revision_proof.h"
 
 #include "base/base.h"
@@ -271,6 +272,11 @@ int apply_task_end(struct apply *apply, const struct change_task_end *change, st
         return err->code;
     if (change->unless_working && task_may_be_working(&task))
         return err_set(err, ERR_CONFLICT, "the task is starting");
+    if (live_move_is_under_way(&task.live)) {
+        live_move_settle(apply, task.id, str_or_empty(change->reason));
+        record_release(&task_type, &task);
+        check(store_get(apply->store, TABLE_TASK, change->task_id, &task) == 0);
+    }
     if (task.desired != DESIRED_END) {
         cleanup_free char *title = task_title(&task);
         evidence_note(apply, &task, apply->now_ms);
@@ -287,6 +293,8 @@ int apply_task_end(struct apply *apply, const struct change_task_end *change, st
 
 void task_delete(struct apply *apply, const struct task *task)
 {
+    if (live_move_is_under_way(&task->live))
+        live_move_settle(apply, task->id, "it was lost with its node");
     evidence_note(apply, task, apply->now_ms);
     addresses_return(apply->store, task->addresses, task->addresses_n, task->id);
     apply_delete(apply, TABLE_TASK, task->id);

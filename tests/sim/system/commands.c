@@ -33,6 +33,7 @@ const struct action commands[] = {
     ROW(MANAGING, CHANGE, "start <service>" WAIT),
     ROW(MANAGING, CHANGE, "service kill <service>"),
     ROW(MANAGING, CHANGE, "service move <service>.1 <node>" WAIT),
+    ROW(MANAGING, CHANGE, "service move --live <service>.1 <node>" WAIT),
     ROW(MANAGING, CHANGE, "service rollout pause <service>"),
     ROW(MANAGING, CHANGE, "service rollout resume <service>" WAIT),
     ROW(MANAGING, CHANGE, "ingress promote <service>"),
@@ -69,6 +70,7 @@ const struct action commands[] = {
 
     ROW(NODE_CARE, DRAINS, "node drain <node>" WAIT),
     ROW(NODE_CARE, DRAINS | CHANGES_ALL, "node drain --yes <node>" WAIT),
+    ROW(NODE_CARE, DRAINS | CHANGES_ALL, "node drain --live --yes <node>" WAIT),
     ROW(NODE_CARE, 0, "node pause <node>"),
     ROW(NODE_CARE, 0, "node activate <node>"),
     ROW(NODE_CARE, 0, "node activate <node>"),

@@ -14,6 +14,7 @@
 #include "runtime/container/inspect/stats.h"
 #include "runtime/container/lifecycle/host_shutdown.h"
 #include "runtime/container/lifecycle/init_container_step.h"
+#include "runtime/container/lifecycle/live_checkpoint.h"
 #include "runtime/container/lifecycle/update.h"
 #include "runtime/container/mounts/mount_replaced.h"
 #include "runtime/container/mounts/subpath.h"
@@ -148,10 +149,17 @@ static int read_mount(const struct container_spec *spec, struct box *b, struct e
     return 0;
 }
 
-int container_start_step(struct runtime *rt, const char *id, int64_t run, int64_t step,
-                         const struct container_spec *spec, struct err *err)
+static void take_memory(struct box *b, int64_t memory)
 {
-    (void)rt;
+    for (struct box *other = world->boxes; other < world->boxes + world->boxes_n; other++)
+        other->was_copied |= memory != 0 && other->memory == memory;
+    b->memory = memory ?: world->now_ms * BOXES + (b - world->boxes);
+    b->was_copied = false;
+}
+
+static int start_box(const char *id, int64_t run, int64_t step, const struct container_spec *spec,
+                     int64_t memory, struct err *err)
+{
     fiber_sleep(world_below(START_MAX_MS));
     if (boundary_may_fail("start", err) < 0)
         return err->code;
@@ -174,6 +182,7 @@ int container_start_step(struct runtime *rt, const char *id, int64_t run, int64_
     b->slot = dash ? strtoll(dash + 1, NULL, 10) : 0;
     b->run = run;
     b->starts++;
+    take_memory(b, memory);
     b->status = CONTAINER_RUNNING;
     b->started_ms = world->now_ms;
     b->stop_due_ms = b->finished_ms = b->cpu_ms = b->exit_code = b->signal = 0;
@@ -181,6 +190,47 @@ int container_start_step(struct runtime *rt, const char *id, int64_t run, int64_
     b->fresh = world->boxes_changed = true;
     fiber_sleep(1); /* the coordinator mounts its directory */
     return 0;
+}
+
+int container_start_step(struct runtime *rt, const char *id, int64_t run, int64_t step,
+                         const struct container_spec *spec, struct err *err)
+{
+    (void)rt;
+    return start_box(id, run, step, spec, 0, err);
+}
+
+/* A checkpoint is a file with the box's memory. */
+int checkpoint_dump(struct runtime *rt, const char *id, const char *dir, bool leave_running,
+                    int lock_fd, struct err *err)
+{
+    cleanup_record struct container_record record = {0};
+    cleanup_free char *images = str_printf("%s/" CHECKPOINT_IMAGES, dir);
+    cleanup_free char *path = str_printf("%s/memory", images);
+    (void)leave_running, (void)lock_fd;
+    fiber_sleep(world_below(2 * START_MAX_MS));
+    const struct box *b = box_running(id, err);
+    if (!b || boundary_may_fail("checkpoint", err) < 0 ||
+        container_record_load(rt, id, &record, err) < 0 || file_mkdirs(images, 0700, err) < 0)
+        return err->code;
+    if (strstr(variable(&record.spec, "DOES"), "nodump"))
+        return err_set(err, ERR_UNSUPPORTED, "CRIU cannot dump this program");
+    return file_write_fast(path, &b->memory, sizeof(b->memory), 0600, err);
+}
+
+int container_restore(struct runtime *rt, const char *id, int64_t run, struct err *err)
+{
+    cleanup_record struct container_record record = {0};
+    cleanup_free char *dir = live_checkpoint_dir(rt, id);
+    cleanup_free char *path = str_printf("%s/" CHECKPOINT_IMAGES "/memory", dir);
+    cleanup_buf struct buf image = BUF_INIT;
+    int64_t memory;
+    if (container_record_load(rt, id, &record, err) < 0 ||
+        file_read(path, sizeof(memory), &image, err) < 0 || file_remove_tree(dir, err) < 0)
+        return err->code;
+    if (image.len != sizeof(memory) || strstr(variable(&record.spec, "DOES"), "norestore"))
+        return err_set(err, ERR_FAILED, "CRIU cannot restore this program");
+    memcpy(&memory, image.data, sizeof(memory));
+    return start_box(id, run, 0, &record.spec, memory, err);
 }
 
 int container_start(struct runtime *rt, const char *id, int64_t run, struct err *err)
@@ -204,10 +254,11 @@ int container_set_deadline(struct runtime *rt, const char *id, int64_t boot_ms, 
 int container_signal(struct runtime *rt, const char *id, int signal, struct err *err)
 {
     struct box *b = box_running(id, err);
-    (void)rt;
     if (!b)
         return ERR_NOTFOUND;
     b->signal = signal ? signal : SIGTERM;
+    if (rt && b->paused && live_checkpoint_holds(rt, id))
+        b->signal = SIGKILL;
     b->asleep = b->paused = false;
     world->boxes_changed = true;
     return 0;
@@ -274,6 +325,8 @@ int container_state(struct runtime *rt, const char *id, struct container_state *
             .finished_ms = wall_ms(b->finished_ms),
             .paused = b->paused,
             .asleep = b->asleep,
+            .held_for =
+                b->paused || b->status != CONTAINER_RUNNING ? live_checkpoint_move(rt, id) : 0,
             .step = b->step,
             .steps_done = b->steps_done,
             .past_steps = b->past_steps};

@@ -137,6 +137,9 @@ static int64_t step_box(struct box *b)
 {
     if (b->fresh)
         begin(b);
+    if (b->was_copied && !b->paused && b->signal != SIGKILL)
+        violation("two-writers-memory",
+                  "%s goes on although its memory has run in another container", b->does.service);
     const bool fenced = b->deadline_ms && b->deadline_ms <= world->now_ms;
     if (fenced || b->signal == SIGKILL)
         end(b, 128 + SIGKILL);

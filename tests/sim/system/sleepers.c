@@ -8,6 +8,7 @@
 #include "runtime/container/container.h"
 #include "runtime/container/lifecycle/freeze.h"
 #include "runtime/container/lifecycle/idle_sleep.h"
+#include "runtime/container/lifecycle/live_checkpoint.h"
 #include "runtime/net/detect_incoming_requests.h"
 #include "runtime/net/hold_packets_while_stopped.h"
 
@@ -37,7 +38,9 @@ int container_pause(struct runtime *rt, const char *id, struct err *err)
 
 int container_resume(struct runtime *rt, const char *id, struct err *err)
 {
-    (void)rt;
+    if (live_checkpoint_holds(rt, id))
+        return err_set(err, ERR_CONFLICT, "container %s is moving to another node", id);
+    world->boxes_changed = true;
     return set_paused(id, false, err);
 }
 

@@ -168,6 +168,8 @@ struct box {
     int64_t step, steps_done; /* as in struct container_state */
     bool past_steps;
     bool paused, asleep;
+    int64_t memory;            /* is new at each start, and a restore keeps it */
+    bool was_copied;           /* that memory has run in another container */
     int64_t asleep_run;        /* that was stopped as a sleeper; 0: none */
     bool wanted;               /* container_use() waits for it */
     bool busy;                 /* it uses a whole core */

@@ -441,6 +441,9 @@ static inline void world_apply(struct world *w, const struct plan *plan)
             check(task);
             task->move_to = step->node_id;
             break;
+        case STEP_LIVE_MOVE:
+            fail_msg("no task of this world moves with its memory");
+            break;
         case STEP_ROLLOUT:
             apply_rollout(w, step);
             break;

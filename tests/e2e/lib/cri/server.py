@@ -12,7 +12,7 @@ from cri import (BUSYBOX, BUSYBOX_ARCHIVE, MESSAGE_MAX, METHODS, PATIENCE, PROGR
                  run, same, wait_for)
 from node import RUNNING, Node
 
-UNIMPLEMENTED = {"CheckpointContainer", "GetContainerEvents", "ListMetricDescriptors", "ListPodSandboxMetrics"}
+UNIMPLEMENTED = {"GetContainerEvents", "ListMetricDescriptors", "ListPodSandboxMetrics"}
 
 notifications = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
 notifications.bind("/run/notify")

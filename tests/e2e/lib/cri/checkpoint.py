@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: Apache-2.0
+"""CheckpointContainer with the real CRIU."""
+import io
+import json
+import os
+import shutil
+import tarfile
+
+from cri import DIR, case, fails, finish, run, same
+from node import IDLE, Node
+
+node = Node().start()
+pod = node.pod(handler=os.environ.get("LAB_RUNTIME", ""), namespaces={"network": "NODE"})
+container = node.launch(pod, "word=needle-$((6 * 7)); echo written >/note; " + IDLE, name="saved")
+ARCHIVE = DIR + "/saved.tar"
+
+
+@case
+def the_archive_has_the_memory_and_the_files_and_the_container_goes_on():
+    node.CheckpointContainer(container_id=container, location=ARCHIVE)
+    same(os.stat(ARCHIVE).st_mode & 0o777, 0o600)
+    with tarfile.open(ARCHIVE) as archive:
+        same(json.load(archive.extractfile("config.dump"))["id"], container)
+        assert any(b"needle-42" in archive.extractfile(name).read() for name in archive.getnames() if name.startswith("checkpoint/pages-"))
+        with tarfile.open(fileobj=io.BytesIO(archive.extractfile("rootfs-diff.tar").read())) as layer:
+            same(layer.extractfile("note").read(), b"written\n")
+    same(node.ExecSync(container_id=container, cmd=["cat", "/note"]).stdout, b"written\n")
+    if shutil.which("checkpointctl"):
+        assert "saved" in run("checkpointctl", "show", ARCHIVE)
+
+
+@case
+def no_file_is_replaced_and_a_failure_leaves_none():
+    before = os.stat(ARCHIVE).st_ino
+    fails("ALREADY_EXISTS", "saved.tar", node.CheckpointContainer, container_id=container, location=ARCHIVE)
+    same(os.stat(ARCHIVE).st_ino, before)
+    fails("INVALID_ARGUMENT", "absolute", node.CheckpointContainer, container_id=container, location="saved.tar")
+    node.StopContainer(container_id=container)
+    fails("FAILED_PRECONDITION", "not running", node.CheckpointContainer, container_id=container, location=DIR + "/late.tar")
+    assert not os.path.exists(DIR + "/late.tar")
+
+
+finish()

@@ -1,0 +1,86 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Tasks move with their memory, through the real CRIU. tests/vm/criu.sh runs this on a kernel on which CRIU works.
+# shellcheck disable=SC2317
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/e2e/lib/slot_volumes.sh
+. "$top/tests/e2e/lib/slot_volumes.sh"
+WAIT_FACTOR=10
+begin live 2
+load redis 1 2 2>/dev/null
+
+file=$(compose app <<'YAML'
+name: app
+services:
+  cache:
+    image: demo/redis:1
+    command: [--save, "", --enable-debug-command, local]
+    ports: ["6379:6379"]
+    deploy: {resources: {limits: {memory: 300M}}}
+    x-wherry: {rebalance: false}
+YAML
+)
+cache=app.cache.1
+redis() { cli exec $cache redis-cli "$@"; }
+other_node() { echo $((3 - $(node_of $cache))); }
+fingerprint() { inside $cache 'redis-cli dbsize; redis-cli debug digest; redis-cli info server | grep run_id'; }
+fill() {
+    cli deploy -f "$file" && redis debug populate 100000 key 1000 &&
+        inside $cache 'echo layer >/note; echo volume >/data/note; rm /bin/vi; rm -r /var; mkdir /var; echo memory >/dev/shm/note'
+}
+test_case "Redis has 100 MB in memory" fill
+before=$(fingerprint)
+is_intact() {
+    equal "$(fingerprint)" "$before" && grep -qx 100000 <<<"$before" &&
+        equal "$(inside $cache 'cat /note /data/note /dev/shm/note; ls /var /bin/vi 2>/dev/null; true' | xargs)" "layer volume memory /var:"
+}
+answers() { exec 3<>"/dev/tcp/$PREFIX.1/6379" && echo PING >&3 && read -rt 20 <&3 && [[ $REPLY = +PONG* ]]; }
+has_one_server() { equal "$(pgrep -c redis-server)" 1; }
+is_on() { equal "$(node_of $cache)" "$1" && wait_for 10 "one server" has_one_server && is_intact && wait_for 10 "an answer" eval '(answers)'; }
+
+moves() { # with a client that is connected
+    local to
+    to=$(other_node)
+    answers && cli service move --live $cache "n$to" && is_on "$to"
+}
+test_case "it moves with every key, its files and its volume" moves
+cli cluster events --json | jq -rs 'flatten | map(select(.message | test("with its memory"))) | "# the pause was \(.[1].time_ms - .[0].time_ms) ms"'
+is_contained() {
+    local pid
+    pid=$(pgrep redis-server)
+    grep "/t$(field_of $cache id)$" "/proc/$pid/cgroup" && grep -E '^Seccomp:\s2' "/proc/$pid/status" &&
+        equal "$(inside $cache 'cat /sys/fs/cgroup/memory.max')" $((300 << 20))
+}
+test_case "it has the cgroup and the limits of its new task" is_contained
+logs_go_on() { redis debug log still-here && wait_for 10 "the line" prints still-here cli logs $cache; }
+test_case "its output is logged" logs_go_on
+test_case "no checkpoint stays on disk" equal "$(find "$LAB_DATA" -name 'pages-*.img')" ""
+
+stays() { # stays PATTERN
+    local from
+    from=$(node_of $cache)
+    prints "stays on n$from: $1" cli service move --live $cache && is_on "$from"
+}
+fails_in() { # fails_in dump|restore: a hook of CRIU's own configuration refuses
+    mkdir -p /etc/criu
+    # shellcheck disable=SC2016
+    printf '#!/bin/sh\n[ "$CRTOOLS_SCRIPT_ACTION" != post-%s ]\n' "$1" >/etc/criu/refuse
+    chmod +x /etc/criu/refuse
+    echo 'action-script /etc/criu/refuse' >/etc/criu/default.conf
+}
+fails_in dump
+test_case "after a failed checkpoint it goes on where it was" stays "the checkpoint failed on n.: CRIU"
+fails_in restore
+test_case "and after a failed restore" stays "the restore failed on n.: CRIU"
+rm -r /etc/criu
+
+drains() {
+    local to
+    to=$(other_node)
+    cli node drain --live "n$((3 - to))" && is_on "$to"
+}
+test_case "a drain takes it back" drains
+restarts() { replaced_by $cache cli restart app && equal "$(redis dbsize) $(inside $cache 'cat /data/note')" "0 volume"; }
+test_case "a restart gives it new memory, and keeps the volume" restarts
+finish

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tasks that move with their memory. The guarantees check that no memory runs on two nodes, and
+ * that shop.db loses no rows. */
+#include "stage.h"
+
+#include <signal.h>
+
+static const struct box *db(void)
+{
+    expect(running("shop.db") == 1);
+    return next_running("shop.db", NULL);
+}
+
+/* Returns the machine of the task. */
+static int begin_with(const char *traits, const char *keys)
+{
+    form_cluster_of(3);
+    compose("shop",
+            "services: {db: {image: db, volumes: [/anonymous], environment: {SERVICE: shop.db, "
+            "DOES: '%s'}, %s}}",
+            traits, keys);
+    succeeds(N1, "deploy -f shop/compose.yaml");
+    pass_time(3000);
+    return db()->machine;
+}
+
+static bool has_settled(void)
+{
+    return running("shop.db") == 1 && !db()->paused && db()->serves;
+}
+
+static bool is_paused_on(int machine)
+{
+    for (const struct box *b = NULL; (b = next_running("shop.db", b));)
+        if (b->machine == machine && b->paused)
+            return true;
+    return false;
+}
+
+static void declare_fault(void)
+{
+    static const struct action action = {.group = FAULTS, .text = "<stack>", .effects = FAULT};
+    guarantees_on_step(&(struct step){.action = &action});
+}
+
+STAGED_RUN(live_moves_keep_the_memory_and_the_volumes_there_and_back)
+{
+    const int home = begin_with("", ""), other = (home + 1) % 3;
+    const int64_t memory = db()->memory;
+    succeeds(N1, "service move --live shop.db.1 n%d", other + 1);
+    within(5, has_settled());
+    expect(db()->machine == other && db()->memory == memory);
+    succeeds(N1, "node drain --live n%d", other + 1);
+    within(5, has_settled());
+    expect(db()->machine != other && db()->memory == memory);
+    succeeds(N1, "restart shop.db");
+    within(5, has_settled());
+    expect(db()->memory != memory);
+}
+
+static void expect_failed_move(const char *trait, const char *message)
+{
+    const int home = begin_with(trait, "");
+    const int64_t memory = db()->memory;
+    expect(lines(exits(5, N1, "service move --live shop.db.1"), "stays on n%d: %s", home + 1,
+                 message));
+    within(5, has_settled());
+    expect(lines(exits(5, N1, "node drain --live n%d", home + 1), "drain .* was canceled"));
+    within(5, has_settled());
+    expect(db()->machine == home && db()->memory == memory);
+    succeeds(N1, "restart shop.db");
+    succeeds(N1, "service move shop.db.1");
+}
+
+STAGED_RUN(live_moves_whose_checkpoint_fails_leave_the_task_running)
+{
+    expect_failed_move("nodump", "the checkpoint failed on n.: .*cannot dump");
+}
+
+STAGED_RUN(live_moves_whose_restore_fails_leave_the_task_running)
+{
+    expect_failed_move("norestore", "the restore failed on n.: .*cannot restore");
+}
+
+STAGED_RUN(live_moves_are_refused_or_asked_about_if_memory_cannot_go_along)
+{
+    const int home = begin_with("", "tty: true");
+    expect(lines(wherry(N1, "service move --live shop.db.1")->output, "because it has a terminal"));
+    expect(lines(exits(12, N1, "node drain --live n%d", home + 1), "shop.db.1 would restart"));
+    expect(db()->machine == home);
+    succeeds(N1, "node drain --live --yes n%d", home + 1);
+    within(10, has_settled() && db()->machine != home);
+}
+
+/* Returns when the move has been under way for @ms. */
+static void begin_move(int from, int to, int64_t ms)
+{
+    succeeds(N1, "service move -d --live shop.db.1 n%d", to + 1);
+    for (const int64_t end_ms = world->now_ms + 10000; !is_paused_on(from); pass_time(5))
+        expect(world->now_ms < end_ms);
+    pass_time(ms);
+}
+
+STAGED_RUN(live_moves_keep_the_memory_whenever_a_daemon_is_killed)
+{
+    begin_with("", "");
+    const int64_t memory = db()->memory;
+    for (int round = 0; round < 16; round++) {
+        const int from = db()->machine, to = (from + 1) % 3, victim = round % 2 ? from : to;
+        begin_move(from, to, round / 2 * 100 + world_below(100));
+        daemon_signal(victim, SIGKILL);
+        pass_time(200);
+        daemon_start(victim);
+        pass_time(15000);
+        expect(has_settled() && db()->memory == memory);
+    }
+}
+
+STAGED_RUN(live_moves_never_run_on_both_sides_of_a_partition)
+{
+    begin_with("", "x-wherry: {failover: never}");
+    declare_fault();
+    for (int round = 0; round < 16; round++) {
+        const int from = db()->machine, to = (from + 1) % 3, victim = round % 2 ? from : to;
+        begin_move(from, to, round / 2 * 100 + world_below(100));
+        for (int cut = 1; cut >= 0; cut--) {
+            for (int other = N1; other <= N3; other++) {
+                wire_cut(victim, other, cut && other != victim);
+                wire_cut(other, victim, cut && other != victim);
+            }
+            pass_time(20000);
+        }
+        within(30, has_settled());
+    }
+}
