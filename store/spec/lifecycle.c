@@ -55,10 +55,23 @@ bool lifecycle_drop(struct spec *spec)
     return any;
 }
 
+static bool only_gains_links(const struct spec *old, const struct spec *new)
+{
+    bool same = old->scratch_n == new->scratch_n;
+    for (size_t i = 0; i < old->scratch_n && same; i++) {
+        struct scratch_mount linked = old->scratch[i];
+        linked.links |= new->scratch[i].links;
+        same = record_equal(&scratch_mount_type, &linked, &new->scratch[i]);
+    }
+    return same;
+}
+
 struct spec lifecycle_adopt(const struct spec *old, const struct spec *new)
 {
     struct spec spec = *old;
     spec.lifecycle = new->lifecycle;
+    if (only_gains_links(old, new))
+        spec.scratch = new->scratch;
     if (mode_is_job(old->mode) && old->restart.delay_ms == 0 && old->restart.max_delay_ms == 0 &&
         new->restart.max_delay_ms != 0) {
         spec.restart.delay_ms = new->restart.delay_ms;

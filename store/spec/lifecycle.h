@@ -28,8 +28,8 @@ int lifecycle_validate(const struct spec *spec, const char *object, struct err *
 bool lifecycle_drop(struct spec *spec);
 
 /* Return a shallow copy of @old that takes from @new the settings whose change needs no new
- * revision. These include a job's restart backoff if @old has none, because release 0.10.0 read the
- * same Kubernetes manifest without a backoff. */
+ * revision. These include a job's restart backoff and the links of a scratch directory if @old has
+ * none, because release 0.10.0 read the same Kubernetes manifest without them. */
 struct spec lifecycle_adopt(const struct spec *old, const struct spec *new);
 
 /* Return true if @spec is a deploy hook. */

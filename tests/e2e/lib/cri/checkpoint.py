@@ -10,7 +10,7 @@ from cri import DIR, case, fails, finish, run, same
 from node import IDLE, Node
 
 node = Node().start()
-pod = node.pod(handler=os.environ.get("LAB_RUNTIME", ""), namespaces={"network": "NODE"})
+pod = node.pod(handler=os.environ.get("LAB_RUNTIME") or "", namespaces={"network": "NODE"})
 container = node.launch(pod, "word=needle-$((6 * 7)); echo written >/note; " + IDLE, name="saved")
 ARCHIVE = DIR + "/saved.tar"
 

@@ -46,4 +46,4 @@ unshare --net --mount --ipc --uts --pid --fork --kill-child --mount-proc bash -e
     mount -t tmpfs cni /var/lib/cni
     env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 "$@"
     exit' sealed "CRI_PROGRAMS=$CRI_PROGRAMS" "CRI_TOP=$CRI_TOP" "CRI_DIR=$CRI_DIR" "CRI_CGROUP=$CRI_CGROUP" \
-    "WHERRY_COUNTS=${WHERRY_COUNTS:-}" "LONG=${LONG:-1}" "STOP=${STOP:-}" /usr/bin/python3 -Bu "$here/$1.py" "${@:2}"
+    "WHERRY_COUNTS=${WHERRY_COUNTS:-}" "LONG=${LONG:-1}" "STOP=${STOP:-}" "LAB_RUNTIME=${LAB_RUNTIME:-}" /usr/bin/python3 -Bu "$here/$1.py" "${@:2}"

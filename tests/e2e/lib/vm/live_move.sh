@@ -45,7 +45,7 @@ moves() { # with a client that is connected
     answers && cli service move --live $cache "n$to" && is_on "$to"
 }
 test_case "it moves with every key, its files and its volume" moves
-cli cluster events --json | jq -rs 'flatten | map(select(.message | test("with its memory"))) | "# the pause was \(.[1].time_ms - .[0].time_ms) ms"'
+cli cluster events --json | jq -rs 'flatten | map(select(.text | test("with its memory"))) | "# the pause was \(.[1].at_ms - .[0].at_ms) ms"'
 is_contained() {
     local pid
     pid=$(pgrep redis-server)
