@@ -116,6 +116,14 @@ STAGED_RUN(live_moves_keep_the_memory_whenever_a_daemon_is_killed)
     }
 }
 
+static void isolate(int machine, bool cut)
+{
+    for (int other = N1; other <= N3; other++) {
+        wire_cut(machine, other, cut && other != machine);
+        wire_cut(other, machine, cut && other != machine);
+    }
+}
+
 STAGED_RUN(live_moves_never_run_on_both_sides_of_a_partition)
 {
     begin_with("", "x-wherry: {failover: never}");
@@ -123,13 +131,46 @@ STAGED_RUN(live_moves_never_run_on_both_sides_of_a_partition)
     for (int round = 0; round < 16; round++) {
         const int from = db()->machine, to = (from + 1) % 3, victim = round % 2 ? from : to;
         begin_move(from, to, round / 2 * 100 + world_below(100));
-        for (int cut = 1; cut >= 0; cut--) {
-            for (int other = N1; other <= N3; other++) {
-                wire_cut(victim, other, cut && other != victim);
-                wire_cut(other, victim, cut && other != victim);
-            }
-            pass_time(20000);
-        }
+        isolate(victim, true);
+        pass_time(20000);
+        isolate(victim, false);
+        pass_time(20000);
         within(30, has_settled());
     }
+}
+
+/* Returns the old task's box at the moment when its copy runs, before anybody has been told. */
+static const struct box *begin_until_restored(int to)
+{
+    const struct box *old = db();
+    declare_fault();
+    begin_move(old->machine, to, 0);
+    for (const int64_t end_ms = world->now_ms + 10000; !old->was_copied; pass_time(1))
+        expect(world->now_ms < end_ms);
+    return old;
+}
+
+STAGED_RUN(live_moves_kill_the_old_task_if_the_new_node_is_lost_in_the_restore)
+{
+    const int home = begin_with("", ""), to = (home + 1) % 3;
+    const int64_t memory = begin_until_restored(to)->memory;
+    isolate(to, true);
+    pass_time(30000);
+    isolate(to, false);
+    within(30, has_settled());
+    expect(db()->machine == home && db()->memory != memory);
+}
+
+STAGED_RUN(live_moves_are_not_undone_by_a_daemon_that_starts_from_an_old_state)
+{
+    const int home = begin_with("", ""), to = (home + 1) % 3;
+    const int64_t memory = begin_until_restored(to)->memory;
+    isolate(home, true);
+    daemon_signal(home, SIGKILL);
+    pass_time(200);
+    daemon_start(home);
+    pass_time(30000);
+    isolate(home, false);
+    within(30, has_settled());
+    expect(db()->machine == to && db()->memory == memory);
 }

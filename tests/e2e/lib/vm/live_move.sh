@@ -62,18 +62,14 @@ stays() { # stays PATTERN
     from=$(node_of $cache)
     prints "stays on n$from: $1" cli service move --live $cache && is_on "$from"
 }
-fails_in() { # fails_in dump|restore: a hook of CRIU's own configuration refuses
-    mkdir -p /etc/criu
-    # shellcheck disable=SC2016
-    printf '#!/bin/sh\n[ "$CRTOOLS_SCRIPT_ACTION" != post-%s ]\n' "$1" >/etc/criu/refuse
-    chmod +x /etc/criu/refuse
-    echo 'action-script /etc/criu/refuse' >/etc/criu/default.conf
-}
-fails_in dump
-test_case "after a failed checkpoint it goes on where it was" stays "the checkpoint failed on n.: CRIU"
-fails_in restore
-test_case "and after a failed restore" stays "the restore failed on n.: CRIU"
+mkdir -p /etc/criu
+echo 'page-server' >/etc/criu/default.conf # without the address of one
+test_case "after a failed checkpoint it goes on where it was" stays "the checkpoint failed on n.: "
 rm -r /etc/criu
+program=$(find "$LAB_DATA/$(other_node)/images/layers" -name redis-check-rdb)
+truncate -s +1 "$program"
+test_case "and after a failed restore" stays "the restore failed on n.: CRIU: .*bad size"
+truncate -s -1 "$program"
 
 drains() {
     local to
