@@ -7,7 +7,7 @@
 #include "node/frontend/session/container_job.h"
 #include "node/frontend/session/container_work.h"
 #include "node/frontend/session/enter.h"
-#include "runtime/files/checkpoint.h"
+#include "runtime/container/lifecycle/checkpoint.h"
 #include "runtime/files/commit.h"
 #include "runtime/files/copy.h"
 #include "runtime/files/diff.h"

@@ -5,9 +5,9 @@
 #include "base/fs/file.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/container/container.h"
+#include "runtime/container/lifecycle/checkpoint.h"
 #include "runtime/container/lifecycle/freeze.h"
 #include "runtime/container/mounts/scratch_directory.h"
-#include "runtime/files/checkpoint.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -38,6 +38,7 @@
 #include "runtime/container/expand_variables.h"
 #include "runtime/container/inspect/pod_log.h"
 #include "runtime/container/joined_namespaces.h"
+#include "runtime/container/lifecycle/checkpoint.h"
 #include "runtime/container/lifecycle/freeze.h"
 #include "runtime/container/lifecycle/idle_sleep.h"
 #include "runtime/container/lifecycle/init_container_step.h"
@@ -56,7 +57,6 @@
 #include "runtime/container/mounts/volume_fill.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/container/oci/vm_guest.h"
-#include "runtime/files/checkpoint.h"
 #include "runtime/image/image.h"
 #include "runtime/shim/protocol.h"
 

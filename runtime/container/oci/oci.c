@@ -7,7 +7,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/common/oci_json.h"
 #include "runtime/common/systemd_cgroup.h"
-#include "runtime/files/checkpoint.h"
+#include "runtime/container/lifecycle/checkpoint.h"
 #include "runtime/image/image.h"
 #include "runtime/shim/protocol.h"
 

@@ -7,11 +7,11 @@
 #include "base/tree/tar_write.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
+#include "runtime/container/lifecycle/checkpoint.h"
 #include "runtime/container/lifecycle/freeze.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/cri/common/cri.h"
 #include "runtime/cri/pod/table.h"
-#include "runtime/files/checkpoint.h"
 #include "runtime/files/copy.h"
 
 #include <errno.h>

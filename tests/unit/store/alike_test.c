@@ -257,7 +257,7 @@ static void change_task(struct world *w)
     struct change_task_report report = {task.node_id, &seen, 1};
     struct change_task_end end = {task.id, "by chance", false};
     struct change_task_remove removal = {task.id, chance(20)};
-    struct change_task_move move = {task.id, any(5) - 1, "by chance", false};
+    struct change_task_move move = {task.id, any(5) - 1, "by chance", false, false};
     struct change_task_release release = {task.id};
     record_release(&task_type, &task);
     if (seen.state < TASK_RUNNING || chance(60))

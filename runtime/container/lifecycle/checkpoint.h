@@ -7,8 +7,8 @@
  * TCP connections are left out, because a restored container has another address. Only the
  * checkpoint of a move (live_checkpoint.h) is restored by us. Blocking; any thread.
  */
-#ifndef WHERRY_RUNTIME_FILES_CHECKPOINT_H
-#define WHERRY_RUNTIME_FILES_CHECKPOINT_H
+#ifndef WHERRY_RUNTIME_CONTAINER_LIFECYCLE_CHECKPOINT_H
+#define WHERRY_RUNTIME_CONTAINER_LIFECYCLE_CHECKPOINT_H
 
 #include <stdbool.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "runtime/files/checkpoint.h"
+#include "runtime/container/lifecycle/checkpoint.h"
 
 #include "base/base.h"
 #include "base/fs/file.h"
