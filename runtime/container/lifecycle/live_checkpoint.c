@@ -125,7 +125,7 @@ static int empty_directory(const char *path, struct err *err)
 {
     DIR *dir = opendir(path);
     int rv = dir ? 0 : err_errno(err, errno, "open %s", path);
-    for (struct dirent *e; rv == 0 && (e = readdir(dir));) {
+    for (struct dirent *e; dir && rv == 0 && (e = readdir(dir));) {
         cleanup_free char *entry = str_printf("%s/%s", path, e->d_name);
         if (!str_equal(e->d_name, ".") && !str_equal(e->d_name, ".."))
             rv = file_remove_tree(entry, err);

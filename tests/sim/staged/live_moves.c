@@ -107,7 +107,7 @@ STAGED_RUN(live_moves_keep_the_memory_whenever_a_daemon_is_killed)
     const int64_t memory = db()->memory;
     for (int round = 0; round < 16; round++) {
         const int from = db()->machine, to = (from + 1) % 3, victim = round % 2 ? from : to;
-        begin_move(from, to, round / 2 * 100 + world_below(100));
+        begin_move(from, to, round / 2 * INT64_C(100) + world_below(100));
         daemon_signal(victim, SIGKILL);
         pass_time(200);
         daemon_start(victim);
@@ -130,7 +130,7 @@ STAGED_RUN(live_moves_never_run_on_both_sides_of_a_partition)
     declare_fault();
     for (int round = 0; round < 16; round++) {
         const int from = db()->machine, to = (from + 1) % 3, victim = round % 2 ? from : to;
-        begin_move(from, to, round / 2 * 100 + world_below(100));
+        begin_move(from, to, round / 2 * INT64_C(100) + world_below(100));
         isolate(victim, true);
         pass_time(20000);
         isolate(victim, false);

@@ -181,7 +181,8 @@ void data_on_write(const struct box *b, bool mirrored)
         if (other->machine == b->machine && other->does.is_renamed != b->does.is_renamed)
             violation("two-writers-renamed", "%s writes under its old and its new name",
                       d->service);
-        if (other->machine == b->machine || other->fresh || other->was_copied || (copy && !mirror_takes_writes(copy)))
+        if (other->machine == b->machine || other->fresh || other->was_copied ||
+            (copy && !mirror_takes_writes(copy)))
             continue;
         if (!excused && other->serves)
             report("two-writers", d->target, d->service, "writes on two nodes at once");

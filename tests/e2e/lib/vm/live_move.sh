@@ -21,46 +21,46 @@ services:
     x-wherry: {rebalance: false}
 YAML
 )
-cache=app.cache.1
-redis() { cli exec $cache redis-cli "$@"; }
-other_node() { echo $((3 - $(node_of $cache))); }
-fingerprint() { inside $cache 'redis-cli dbsize; redis-cli debug digest; redis-cli info server | grep run_id'; }
+
+redis() { cli exec app.cache.1 redis-cli "$@"; }
+other_node() { echo $((3 - $(node_of app.cache.1))); }
+fingerprint() { inside app.cache.1 'redis-cli dbsize; redis-cli debug digest; redis-cli info server | grep run_id'; }
 fill() {
     cli deploy -f "$file" && redis debug populate 100000 key 1000 &&
-        inside $cache 'echo layer >/note; echo volume >/data/note; rm /bin/vi; rm -r /var; mkdir /var; echo memory >/dev/shm/note'
+        inside app.cache.1 'echo layer >/note; echo volume >/data/note; rm /bin/vi; rm -r /var; mkdir /var; echo memory >/dev/shm/note'
 }
 test_case "Redis has 100 MB in memory" fill
 before=$(fingerprint)
 is_intact() {
     equal "$(fingerprint)" "$before" && grep -qx 100000 <<<"$before" &&
-        equal "$(inside $cache 'cat /note /data/note /dev/shm/note; ls /var /bin/vi 2>/dev/null; true' | xargs)" "layer volume memory /var:"
+        equal "$(inside app.cache.1 'cat /note /data/note /dev/shm/note; ls /var /bin/vi 2>/dev/null; true' | xargs)" "layer volume memory /var:"
 }
 answers() { exec 3<>"/dev/tcp/$PREFIX.1/6379" && echo PING >&3 && read -rt 20 <&3 && [[ $REPLY = +PONG* ]]; }
 has_one_server() { equal "$(pgrep -c redis-server)" 1; }
-is_on() { equal "$(node_of $cache)" "$1" && wait_for 10 "one server" has_one_server && is_intact && wait_for 10 "an answer" eval '(answers)'; }
+is_on() { equal "$(node_of app.cache.1)" "$1" && wait_for 10 "one server" has_one_server && is_intact && wait_for 10 "an answer" eval '(answers)'; }
 
 moves() { # with a client that is connected
     local to
     to=$(other_node)
-    answers && cli service move --live $cache "n$to" && is_on "$to"
+    answers && cli service move --live app.cache.1 "n$to" && is_on "$to"
 }
 test_case "it moves with every key, its files and its volume" moves
 cli cluster events --json | jq -rs 'flatten | map(select(.text | test("with its memory"))) | "# the pause was \(.[1].at_ms - .[0].at_ms) ms"'
 is_contained() {
     local pid
     pid=$(pgrep redis-server)
-    grep "/t$(field_of $cache id)$" "/proc/$pid/cgroup" && grep -E '^Seccomp:\s2' "/proc/$pid/status" &&
-        equal "$(inside $cache 'cat /sys/fs/cgroup/memory.max')" $((300 << 20))
+    grep "/t$(field_of app.cache.1 id)$" "/proc/$pid/cgroup" && grep -E '^Seccomp:\s2' "/proc/$pid/status" &&
+        equal "$(inside app.cache.1 'cat /sys/fs/cgroup/memory.max')" $((300 << 20))
 }
 test_case "it has the cgroup and the limits of its new task" is_contained
-logs_go_on() { redis debug log still-here && wait_for 10 "the line" prints still-here cli logs $cache; }
+logs_go_on() { redis debug log still-here && wait_for 10 "the line" prints still-here cli logs app.cache.1; }
 test_case "its output is logged" logs_go_on
 test_case "no checkpoint stays on disk" equal "$(find "$LAB_DATA" -name 'pages-*.img')" ""
 
 stays() { # stays PATTERN
     local from
-    from=$(node_of $cache)
-    prints "stays on n$from: $1" cli service move --live $cache && is_on "$from"
+    from=$(node_of app.cache.1)
+    prints "stays on n$from: $1" cli service move --live app.cache.1 && is_on "$from"
 }
 mkdir -p /etc/criu
 echo 'page-server' >/etc/criu/default.conf # without the address of one
@@ -77,6 +77,6 @@ drains() {
     cli node drain --live "n$((3 - to))" && is_on "$to"
 }
 test_case "a drain takes it back" drains
-restarts() { replaced_by $cache cli restart app && equal "$(redis dbsize) $(inside $cache 'cat /data/note')" "0 volume"; }
+restarts() { replaced_by app.cache.1 cli restart app && equal "$(redis dbsize) $(inside app.cache.1 'cat /data/note')" "0 volume"; }
 test_case "a restart gives it new memory, and keeps the volume" restarts
 finish
