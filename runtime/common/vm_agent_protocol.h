@@ -22,6 +22,12 @@
 #define VM_SOCKET "socket" /* each connection is a new stream */
 #define VM_USAGE  "usage"  /* lines of "NAME NUMBER", written by the host from VM_USED */
 #define VM_TAP    "vmtap"  /* name prefix of the VM's tap devices in the task's network namespace */
+/* In the bundle of a container of a pod: a symbolic link to the bundle of the container that holds
+ * the pod's guest (runtime/container/oci/pod_guest.h), which may be the same. */
+#define POD_GUEST_LINK "guest"
+/* In that container's VM_DIR: a directory for each container that has joined, named by its ID. Its
+ * files are mounted there for the guest, until the directory is removed. */
+#define VM_JOINED "joined"
 
 enum vm_kind {
     /* Frames to the guest. Each stream carries one of the first four kinds as its request. */
@@ -36,6 +42,7 @@ enum vm_kind {
     VM_LINK,    /* configure network card @number; data: struct vm_link */
     VM_SYSCTL,  /* set a sysctl; data: "PATH=VALUE" */
     VM_NETLINK, /* configure the network; data: a request of rtnetlink(7) */
+    VM_SELECT,  /* the request is about a container that joins; data: its ID */
 
     /* From the guest. */
     VM_STARTED = 64,

@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <libmnl/libmnl.h>
+#include <limits.h>
 #include <linux/if_ether.h>
 #include <linux/rtnetlink.h>
 #include <poll.h>
@@ -55,6 +56,9 @@ static int mount_system(struct err *err)
     for (size_t i = 0; i < ARRAY_SIZE(mounts); i++)
         if (mount_at(mounts[i][1], mounts[i][0], mounts[i][1], err) < 0)
             return err->code;
+    if (mkdir(GUEST_SHM, 0755) < 0 ||
+        mount("shm", GUEST_SHM, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "size=64m") < 0)
+        return err_errno(err, errno, "guest: mount " GUEST_SHM);
     return 0;
 }
 
@@ -150,12 +154,15 @@ int vm_agent_configure(const struct vm_frame *f, struct err *err)
 static int serve(int stream, struct err *err)
 {
     cleanup_frame struct vm_frame f = {0};
+    char id[NAME_MAX + 1] = GUEST_FIRST;
     while (vm_frame_read(stream, VM_REQUEST_MAX, 0, &f)) {
         if (f.kind == VM_RUN || f.kind == VM_EXEC)
-            return vm_agent_run(stream, &f, err);
+            return vm_agent_run(stream, id, &f, err);
         if (f.kind == VM_DIAL)
             return vm_agent_dial(stream, (uint16_t)f.number, err);
-        if (f.kind == VM_LIST)
+        if (f.kind == VM_SELECT)
+            str_fill(id, sizeof(id), f.data.data);
+        else if (f.kind == VM_LIST)
             vm_agent_list(stream, f.number);
         else if (vm_agent_configure(&f, err) < 0)
             return err->code;
@@ -205,7 +212,6 @@ int vm_agent(struct err *err)
         mount_at("share", VM_SHARE, "virtiofs", err) < 0 || open_network(err) < 0 ||
         (line_fd = open_line(err)) < 0)
         return err->code;
-    close(open(VM_SHARE "/root", O_RDONLY | O_DIRECTORY)); /* it is mounted at its first use */
     file_write_kernel("/proc/self/oom_score_adj", "-1000", NULL);
     /* As on a large host, a program may map more than its limit, as long as it does not use it. */
     file_write_kernel("/proc/sys/vm/overcommit_memory", "1", NULL);

@@ -11,8 +11,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define GROUP "/sys/fs/cgroup" GUEST_GROUP
-
 enum {
     TEXT_MAX = 4096,
     PIDS_TEXT_MAX = 8 << 20,
@@ -29,30 +27,32 @@ static void append_file(struct buf *out, const char *dir, const char *name)
     buf_append(out, text, n > 0 ? (size_t)n : 0);
 }
 
-static uint64_t number_after(const char *file, const char *key)
+static uint64_t number_after(const char *group, const char *file, const char *key)
 {
     cleanup_buf struct buf text = BUF_INIT;
-    append_file(&text, GROUP, file);
+    append_file(&text, group, file);
     const char *at = strstr(str_or_empty(text.data), key);
     return at ? strtoull(at + strlen(key), NULL, 10) : 0;
 }
 
-struct vm_usage vm_agent_usage(void)
+struct vm_usage vm_agent_usage(const char *id)
 {
+    cleanup_free char *group = str_printf(GUEST_CGROUPS "%s", id);
     return (struct vm_usage){
-        .memory = number_after("memory.current", ""),
-        .inactive_file = number_after("memory.stat", "\ninactive_file "),
-        .active_file = number_after("memory.stat", "\nactive_file "),
-        .peak = number_after("memory.peak", ""),
-        .oom_kills = number_after("memory.events", "\noom_kill "),
-        .pids = number_after("pids.current", ""),
+        .memory = number_after(group, "memory.current", ""),
+        .inactive_file = number_after(group, "memory.stat", "\ninactive_file "),
+        .active_file = number_after(group, "memory.stat", "\nactive_file "),
+        .peak = number_after(group, "memory.peak", ""),
+        .oom_kills = number_after(group, "memory.events", "\noom_kill "),
+        .pids = number_after(group, "pids.current", ""),
+        .cpu_us = str_equal(id, GUEST_FIRST) ? 0 : number_after(group, "cpu.stat", "usage_usec "),
     };
 }
 
 void vm_agent_list(int stream, uint32_t max)
 {
     cleanup_buf struct buf pids = BUF_INIT, text = BUF_INIT;
-    file_read(GROUP "/cgroup.procs", PIDS_TEXT_MAX, &pids, NULL);
+    file_read(GUEST_CGROUPS GUEST_FIRST "/cgroup.procs", PIDS_TEXT_MAX, &pids, NULL);
     for (char *rest = pids.data, *pid; max > 0 && (pid = strsep(&rest, "\n")) && *pid; max--) {
         cleanup_free char *dir = str_printf("/proc/%s", pid);
         buf_reset(&text);

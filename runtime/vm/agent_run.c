@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* In the guest: starts the container or a command in it with crun, and relays its streams. */
 #include "base/fs/file.h"
+#include "base/os/process.h"
 #include "base/time/clock.h"
 #include "runtime/vm/vm.h"
 
@@ -9,6 +10,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/ioctl.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -17,16 +19,17 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define CONFIG "/run/config.json"
-
 enum {
     USAGE_EVERY_MS = 1000,
+    DELETE_MS = 60000,
     REST_MAX = 1 << 20, /* bytes that a pipe can hold at the end; others may go on writing */
 };
 
 struct program {
     int stream;
-    bool first; /* the container's own, not a command in it */
+    const char *id;     /* of its container */
+    const char *bundle; /* likewise */
+    bool first;         /* the container's own, not a command in it */
     bool terminal;
     pid_t pid;
     int fds[3]; /* our ends of its standard streams, or -1 */
@@ -34,16 +37,32 @@ struct program {
     struct vm_usage usage; /* as last sent */
 };
 
+/* The host's mounts are mounted here at their first use. If that were in a container's mount
+ * namespace, the pod's other containers would each get a file system of their own. */
+static void mount_shared(json_t *config)
+{
+    size_t i;
+    json_t *mount;
+    close(open(oci_json_string(config, "root.path"), O_RDONLY | O_DIRECTORY));
+    json_array_foreach (json_object_get(config, "mounts"), i, mount)
+        if (str_starts(oci_json_string(mount, "source"), VM_SHARE_JOINED))
+            close(open(oci_json_string(mount, "source"), O_RDONLY | O_DIRECTORY));
+}
+
 /* A command that has only "args" is otherwise like the container's own process. */
 static int write_request(struct program *p, const struct buf *request, struct err *err)
 {
     cleanup_buf struct buf text = BUF_INIT;
     json_auto_t *given = oci_json_parse(request->data);
     p->terminal = json_is_true(oci_json_at(given, p->first ? "process.terminal" : "terminal"));
+    cleanup_free char *path = str_printf("%s/config.json", p->bundle);
+    if (p->first) {
+        mount_shared(given);
+        mkdir(p->bundle, 0755);
+    }
     if (p->first || json_object_size(given) > 1)
-        return file_write_fast(p->first ? CONFIG : "process", request->data, request->len, 0600,
-                               err);
-    if (file_read(CONFIG, VM_REQUEST_MAX, &text, err) < 0)
+        return file_write_fast(p->first ? path : "process", request->data, request->len, 0600, err);
+    if (file_read(path, VM_REQUEST_MAX, &text, err) < 0)
         return err->code;
     json_auto_t *config = oci_json_parse(text.data);
     json_object_update_missing(given, json_object_get(config, "process"));
@@ -60,8 +79,8 @@ _Noreturn static void run_crun(const struct program *p, const char *dir, const i
     file_write_kernel("/proc/self/oom_score_adj", "0", NULL);
     execl("/crun", "crun", "--log=/proc/self/fd/2", "--log-format=json", p->first ? "run" : "exec",
           "--detach", str_printf("--pid-file=%s/pid", dir),
-          p->first ? "--bundle=/run" : "--process=process",
-          p->terminal ? str_printf("--console-socket=%s/console", dir) : "--", "container", NULL);
+          p->first ? str_printf("--bundle=%s", p->bundle) : "--process=process",
+          p->terminal ? str_printf("--console-socket=%s/console", dir) : "--", p->id, NULL);
     perror("guest: run crun");
     _exit(1);
 }
@@ -157,7 +176,7 @@ static void write_input(struct program *p)
 
 static void send_usage(struct program *p)
 {
-    struct vm_usage now = vm_agent_usage();
+    struct vm_usage now = vm_agent_usage(p->id);
     if (memcmp(&now, &p->usage, sizeof(now)) != 0)
         vm_frame_send(p->stream, VM_USED, 0, &now, sizeof(now));
     p->usage = now;
@@ -222,26 +241,69 @@ static int attend(struct program *p)
     return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-int vm_agent_run(int stream, const struct vm_frame *request, struct err *err)
+/* In a shared PID namespace, processes outlive the container's first one. */
+static void kill_leftovers(const char *id)
 {
-    struct program p = {.stream = stream, .first = request->kind == VM_RUN};
+    cleanup_free char *path = str_printf(GUEST_CGROUPS "%s/cgroup.kill", id);
+    file_write_kernel(path, "1", NULL);
+}
+
+/* The machine outlives a container that has joined it. The host can only free that container's
+ * files once they are neither mounted nor cached here. */
+static void remove_joined(const struct program *p)
+{
+    cleanup_free char *share = str_printf(VM_SHARE_JOINED "/%s", p->id);
+    cleanup_buf struct buf said = BUF_INIT;
+    int code;
+    process_run((const char *[]){"/crun", "delete", "--force", p->id, NULL}, NULL, DELETE_MS,
+                VM_FRAME_MAX, &said, &code, NULL);
+    umount2(share, MNT_DETACH);
+    file_write_kernel("/proc/sys/vm/drop_caches", "2", NULL);
+    file_remove_tree(p->bundle, NULL);
+}
+
+static int offer_pid_namespace(pid_t pid, struct err *err)
+{
+    cleanup_free char *path = str_printf("/proc/%d/ns/pid", (int)pid);
+    return symlink(path, GUEST_PID_NAMESPACE) < 0
+               ? err_errno(err, errno, "guest: write " GUEST_PID_NAMESPACE)
+               : 0;
+}
+
+static int start_and_attend(struct program *p, const struct buf *request, struct err *err)
+{
     char dir[] = "/run/XXXXXX";
     if (!mkdtemp(dir) || chdir(dir) < 0)
         return err_errno(err, errno, "guest: create directory");
-    signal(SIGPIPE, SIG_IGN);
-    int rv = write_request(&p, &request->data, err);
+    int rv = write_request(p, request, err);
     if (rv == 0)
-        rv = start(&p, dir, err);
+        rv = start(p, dir, err);
+    if (rv == 0 && p->first && str_equal(p->id, GUEST_FIRST))
+        rv = offer_pid_namespace(p->pid, err);
     file_remove_tree(dir, NULL);
     if (rv < 0)
         return rv;
-    if (p.first)
-        send_usage(&p);
-    vm_frame_send(stream, VM_STARTED, 0, NULL, 0);
-    int code = attend(&p);
-    if (p.first)
-        send_usage(&p);
-    vm_frame_send(stream, VM_EXITED, (uint32_t)code, NULL, 0);
-    buf_release(&p.input);
+    if (p->first)
+        send_usage(p);
+    vm_frame_send(p->stream, VM_STARTED, 0, NULL, 0);
+    int code = attend(p);
+    if (p->first) {
+        kill_leftovers(p->id);
+        send_usage(p);
+    }
+    vm_frame_send(p->stream, VM_EXITED, (uint32_t)code, NULL, 0);
     return 0;
+}
+
+int vm_agent_run(int stream, const char *id, const struct vm_frame *request, struct err *err)
+{
+    cleanup_free char *bundle = str_printf("/run/%s", id);
+    struct program p = {
+        .stream = stream, .id = id, .bundle = bundle, .first = request->kind == VM_RUN};
+    signal(SIGPIPE, SIG_IGN);
+    const int rv = start_and_attend(&p, &request->data, err);
+    buf_release(&p.input);
+    if (p.first && !str_equal(id, GUEST_FIRST))
+        remove_joined(&p);
+    return rv;
 }

@@ -59,20 +59,21 @@ static json_t *namespaces(const char *network)
                      "ipc", "type", "uts", "type", "network", "path", network);
 }
 
-static json_t *guest_config(json_t *config)
+/* Its files are in the directory @share of the guest. */
+static json_t *guest_config(json_t *config, const char *id, const char *share)
 {
     json_t *guest = json_deep_copy(config), *part = json_object_get(guest, "linux"), *mount;
     size_t i;
     json_object_del(guest, "hooks");
     json_object_del(json_object_get(guest, "process"), "apparmorProfile");
-    json_object_set_new(json_object_get(guest, "root"), "path", json_string(VM_SHARE "/root"));
+    json_object_set_new(json_object_get(guest, "root"), "path", json_sprintf("%s/root", share));
     json_array_foreach (json_object_get(guest, "mounts"), i, mount)
         if (vm_mount_is_bind(mount))
-            json_object_set_new(mount, "source", json_sprintf(VM_SHARE "/%zu", i));
+            json_object_set_new(mount, "source", json_sprintf("%s/%zu", share, i));
     json_t *spaces = namespaces("/proc/1/ns/net");
     json_array_append_new(spaces, json_pack("{ss}", "type", "cgroup"));
     json_object_set_new(part, "namespaces", spaces);
-    json_object_set_new(part, "cgroupsPath", json_string(GUEST_GROUP));
+    json_object_set_new(part, "cgroupsPath", json_sprintf("/%s", id));
     json_object_set_new(part, "resources",
                         json_pack("{s{sI}, sO*, sO*}", "memory", "limit",
                                   (json_int_t)memory_of(config).program_bytes, "pids",
@@ -86,7 +87,39 @@ json_t *vm_machine_config(json_t *config, const struct vm_host *host)
     return json_pack("{sI, sI, sb, ss, ss, ss, so}", "mib",
                      (json_int_t)(memory_of(config).guest_bytes >> 20), "cpus", cpus_of(config),
                      "kvm", host->kvm, "crun", host->crun, "qemu", host->qemu, "virtiofsd",
-                     host->virtiofsd, "guest", guest_config(config));
+                     host->virtiofsd, "guest", guest_config(config, GUEST_FIRST, VM_SHARE));
+}
+
+/* NULL if @config has none of this @type. */
+static json_t *find_namespace(json_t *config, const char *type)
+{
+    size_t i;
+    json_t *space;
+    json_array_foreach (oci_json_at(config, "linux.namespaces"), i, space)
+        if (str_equal(oci_json_string(space, "type"), type))
+            return space;
+    return NULL;
+}
+
+json_t *vm_joining_config(json_t *config, const char *id)
+{
+    cleanup_free char *share = str_printf(VM_SHARE_JOINED "/%s", id);
+    json_t *guest = guest_config(config, id, share), *mount;
+    size_t i;
+    json_object_set_new(find_namespace(guest, "ipc"), "path", json_string("/proc/1/ns/ipc"));
+    if (!find_namespace(config, "pid"))
+        json_object_set_new(find_namespace(guest, "pid"), "path", json_string(GUEST_PID_NAMESPACE));
+    json_array_foreach (json_object_get(guest, "mounts"), i, mount)
+        if (str_equal(oci_json_string(mount, "destination"), "/dev/shm") &&
+            !vm_mount_is_bind(mount))
+            json_object_update_new(mount, json_pack("{ss, ss, s[s]}", "type", "bind", "source",
+                                                    GUEST_SHM, "options", "bind"));
+    /* The host can only limit the machine as a whole. */
+    json_object_set_new(oci_json_at(guest, "linux.resources"), "cpu",
+                        json_pack("{sO*, sO*, sO*}", "shares", resource(config, "cpu.shares"),
+                                  "quota", resource(config, "cpu.quota"), "period",
+                                  resource(config, "cpu.period")));
+    return json_pack("{so}", "guest", guest);
 }
 
 static void add_bind(json_t *mounts, const char *source, const char *target, const char *access)
@@ -175,12 +208,8 @@ static void add_device(json_t *part, const char *path, int minor, int owner)
 
 json_t *vm_jail_config(json_t *config, const struct vm_jail *jail)
 {
-    const char *network = NULL;
-    size_t i;
-    json_t *space;
-    json_array_foreach (oci_json_at(config, "linux.namespaces"), i, space)
-        if (str_equal(oci_json_string(space, "type"), "network"))
-            network = json_string_value(json_object_get(space, "path"));
+    const char *network =
+        json_string_value(json_object_get(find_namespace(config, "network"), "path"));
     json_t *part = json_pack("{sO*, so, so, s[]}", "cgroupsPath",
                              oci_json_at(config, "linux.cgroupsPath"), "namespaces",
                              namespaces(network), "resources", jail_resources(config), "devices");

@@ -139,3 +139,12 @@ int vm_share(json_t *config, const char *jail_path, struct err *err)
         return err->code;
     return restrict_mount(view, 0, read_only) ? 0 : err_errno(err, errno, "protect %s", given);
 }
+
+int vm_share_joined(const char *state, const char *jail_path, struct err *err)
+{
+    cleanup_free char *joined = str_printf("%s/" VM_JOINED, state);
+    cleanup_close int jail = open(jail_path, O_PATH | O_CLOEXEC);
+    if (mkdir(joined, 0700) < 0)
+        return err_errno(err, errno, "create directory %s", joined);
+    return attach(joined, true, jail, VM_SHARE_JOINED, 0700, err);
+}

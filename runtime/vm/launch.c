@@ -110,6 +110,22 @@ static int write_json(const char *path, json_t *json, struct err *err)
                 : err_set(err, ERR_INVALID, "%s: a path is not valid UTF-8", path);
 }
 
+/* The container has a virtual machine to itself, or holds that of its pod, or joins that. */
+static int prepare_machine(const char *id, json_t *config, const struct vm_host *host,
+                           const struct vm_jail *jail, struct err *err)
+{
+    struct stat st;
+    const bool in_pod = lstat(POD_GUEST_LINK, &st) == 0;
+    cleanup_free char *bundle = realpath(".", NULL), *holder = realpath(POD_GUEST_LINK, NULL);
+    const bool joins = in_pod && !str_equal(holder, bundle);
+    json_auto_t *machine = joins ? vm_joining_config(config, id) : vm_machine_config(config, host);
+    json_t *guest = json_object_get(machine, "guest");
+    if (in_pod && (joins ? vm_join(id, jail->root, guest, err)
+                         : vm_share_joined(jail->state, jail->root, err)) < 0)
+        return err->code;
+    return write_json(VM_DIR "/" VM_MACHINE, json_incref(machine), err);
+}
+
 int vm_run(const struct vm_args *a, const char *kernel_dir, struct err *err)
 {
     struct vm_host host;
@@ -132,9 +148,9 @@ int vm_run(const struct vm_args *a, const char *kernel_dir, struct err *err)
     struct vm_jail jail = {root, state, kernel, program, host.kvm};
     umask(022);
     if (file_mkdirs(root, 0700, err) < 0 ||
-        write_json(VM_DIR "/" VM_MACHINE, vm_machine_config(config, &host), err) < 0 ||
         write_json(jail_config, vm_jail_config(config, &jail), err) < 0 ||
-        vm_share(config, root, err) < 0)
+        vm_share(config, root, err) < 0 ||
+        prepare_machine(a->words[0], config, &host, &jail, err) < 0)
         return err->code;
     struct command more = {0};
     add_option(&more, "--bundle", bundle);

@@ -10,6 +10,7 @@
 #include <grp.h>
 #include <linux/securebits.h>
 #include <signal.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -169,6 +170,9 @@ static int start_machine(json_t *machine, struct vm_network *net, int console, i
     if (initrd < 0 || vm_network_open(net, err) < 0 ||
         open_socket(JAIL_STATE "/files", 0, &server, &client, err) < 0)
         return err->code;
+    /* So virtiofsd, which has a mount namespace of its own, gets the mounts of vm_join(). */
+    if (file_exists(VM_SHARE_JOINED) && mount(NULL, VM_SHARE_JOINED, NULL, MS_SHARED, NULL) < 0)
+        return err_errno(err, errno, "share " VM_SHARE_JOINED);
     pid_t files = fork_helper(0, console, &server, 1);
     if (files == 0)
         run_virtiofsd(oci_json_string(machine, "virtiofsd"));
@@ -216,18 +220,22 @@ int vm_monitor(struct err *err)
     json_t *guest = json_object_get(machine, "guest"),
            *limits = oci_json_at(guest, "linux.resources");
     cleanup_free char *request = oci_json_text(guest);
+    const bool boots = json_object_get(machine, "qemu") != NULL;
     struct vm_network network = {0};
     struct vm_relay relay = {
         .terminal = json_is_true(oci_json_at(guest, "process.terminal")),
-        .network = &network,
+        .network = boots ? &network : NULL,
+        .console_fd = -1,
         .usage_fd = open(JAIL_STATE "/" VM_USAGE, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600),
         .memory_limit = (uint64_t)json_integer_value(oci_json_at(limits, "memory.limit")),
         .pids_limit = (uint64_t)json_integer_value(oci_json_at(limits, "pids.limit")),
     };
     if (relay.usage_fd < 0)
         return err_errno(err, errno, "create file " VM_USAGE);
-    if (start_helpers(machine, &relay, err) < 0)
+    if (boots && start_helpers(machine, &relay, err) < 0)
         return err->code;
+    if (!boots && (relay.stream = vm_connect(JAIL_STATE)) < 0)
+        return err_errno(err, errno, "connect to the pod's virtual machine");
     if (!become(VM_RELAY_UID))
         return err_errno(err, errno, "drop privileges");
     return vm_relay(&relay, VM_RUN, str_or_empty(request), err);

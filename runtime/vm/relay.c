@@ -5,6 +5,7 @@
 #include "runtime/vm/vm.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/ioctl.h>
@@ -28,10 +29,15 @@ struct run {
     struct buf console; /* its last bytes */
 };
 
+static bool is_monitor(const struct vm_relay *relay)
+{
+    return relay->usage_fd >= 0;
+}
+
 /* Just under SHIM_BOOT_MAX_MS or SHIM_START_MAX_MS, because the shim has no reason to give. */
 static unsigned start_max_s(const struct vm_relay *relay)
 {
-    return relay->network ? 300 : 55;
+    return is_monitor(relay) ? 300 : 55;
 }
 
 static void make_printable(struct buf *text)
@@ -56,7 +62,7 @@ static int lost(struct run *r, struct err *err)
     read_console(r);
     make_printable(&r->console);
     const char *said = str_or_empty(r->console.data);
-    if (r->relay->network)
+    if (is_monitor(r->relay))
         fprintf(stderr, "%swherry-vm: the virtual machine exited unexpectedly\n", said);
     if (r->started)
         return VM_EXIT_LOST;
@@ -85,6 +91,7 @@ static void write_usage(const struct vm_relay *relay, const struct vm_usage *u)
         {"oom_kill", at_most(u->oom_kills, INT32_MAX)},
         {"pids", at_most(u->pids, INT32_MAX)},
         {"pids_limit", relay->pids_limit},
+        {"cpu_ns", at_most(u->cpu_us, INT64_MAX / 1000) * 1000},
     };
     cleanup_buf struct buf text = BUF_INIT;
     for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
@@ -221,6 +228,9 @@ int vm_relay(const struct vm_relay *relay, enum vm_kind kind, const char *reques
     }
     if (relay->network && vm_network_send(relay->network, relay->stream, err) < 0)
         return err->code;
+    cleanup_buf struct buf id = BUF_INIT;
+    if (file_read(JAIL_STATE "/" VM_ID, NAME_MAX, &id, NULL) == 0)
+        vm_frame_send(relay->stream, VM_SELECT, 0, id.data, id.len);
     vm_frame_send(relay->stream, kind, 0, request, strlen(request));
     struct run r = {.relay = relay, .signal_fd = signal_fd};
     int rv = loop(&r, err);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * vm - wherry-vm, an OCI runtime that runs each container in a virtual machine.
+ * vm - wherry-vm, an OCI runtime that runs each container, or each pod, in a virtual machine.
  *
  * crun is used twice. On the host it creates the "jail" that confines QEMU: the container's cgroup
  * and network namespace, a PID namespace, and a root with only binaries and the container's files.
@@ -17,6 +17,9 @@
  * only those for file access. The "agent" is wherry-vm in the guest. Host and guest exchange
  * messages called "frames", such as VM_RUN and VM_EXEC (runtime/common/vm_agent_protocol.h). Every
  * process has one thread.
+ *
+ * The containers of a pod "join" the virtual machine of the one that POD_GUEST_LINK names. Each has
+ * a jail too, whose monitor starts no helpers and connects to that machine's mux instead.
  */
 #ifndef WHERRY_RUNTIME_VM_VM_H
 #define WHERRY_RUNTIME_VM_VM_H
@@ -38,10 +41,21 @@ struct netlink;
 /* Holds the container's files, at the same path in the guest: "root" is the root file system, and
  * each bind mount is named by its number. */
 #define VM_SHARE "/share"
-/* the result of vm_machine_config(), in JAIL_STATE */
+/* In a pod's virtual machine: has such a directory for each container that joins, named by its ID,
+ * and the pod's writable volumes. */
+#define VM_SHARE_JOINED VM_SHARE "/" VM_JOINED
+/* the result of vm_machine_config() or vm_joining_config(), in JAIL_STATE */
 #define VM_MACHINE "machine.json"
-/* The container's cgroup in the guest. */
-#define GUEST_GROUP "/container"
+/* the ID of a container that joins, in its JAIL_STATE */
+#define VM_ID "id"
+
+/* In the guest, a container's ID is also the name of its cgroup. The first container has this ID.
+ */
+#define GUEST_FIRST   "container"
+#define GUEST_CGROUPS "/sys/fs/cgroup/"
+/* What the guest has for containers that join: a /dev/shm, and the first one's PID namespace. */
+#define GUEST_SHM           "/run/shm"
+#define GUEST_PID_NAMESPACE "/run/pid-namespace"
 
 enum {
     VM_QEMU_UID = 65510, /* from the range that Debian gives to no account */
@@ -58,6 +72,7 @@ enum {
 /* The counters of the container's cgroup in the guest. The first four are in bytes. */
 struct vm_usage {
     uint64_t memory, inactive_file, active_file, peak, oom_kills, pids;
+    uint64_t cpu_us; /* 0 for the first container, for which the host counts the whole machine */
 };
 
 /* A network interface in the container's network namespace on the host. The guest's network card
@@ -115,6 +130,9 @@ bool vm_mount_is_bind(json_t *mount);
  */
 json_t *vm_machine_config(json_t *config, const struct vm_host *host);
 
+/* Return the same for the container @id that joins a virtual machine. It has only "guest". */
+json_t *vm_joining_config(json_t *config, const char *id);
+
 /* What the jail is made of: its root directory, and what it sees at JAIL_STATE, JAIL_KERNEL and
  * JAIL_PROGRAM. */
 struct vm_jail {
@@ -131,6 +149,18 @@ json_t *vm_jail_config(json_t *config, const struct vm_jail *jail);
 /* Enter a new mount namespace, and build the jail's root at @jail with the root file system and
  * mounts of the OCI @config. The working directory must be the bundle. */
 int vm_share(json_t *config, const char *jail, struct err *err);
+
+/* Mount the directory VM_JOINED of @state read-only in the root @jail, so that containers can join.
+ * Call this after vm_share(). */
+int vm_share_joined(const char *state, const char *jail, struct err *err);
+
+/* --- join.c ----------------------------------------------------------------------------------- */
+
+/* Connect the container @id to the running virtual machine of its pod, and show the guest its
+ * files. This changes the sources of mounts in its config @guest. Call this after vm_share() has
+ * built its
+ * @jail. The working directory must be the bundle. */
+int vm_join(const char *id, const char *jail, json_t *guest, struct err *err);
 
 /* --- launch.c: these exec crun, or return once a detached program has started ----------------- */
 
@@ -180,8 +210,8 @@ int vm_network_send(struct vm_network *net, int stream, struct err *err);
 struct vm_relay {
     int stream;    /* the connection to the guest, through the mux */
     bool terminal; /* the process has a TTY */
-    /* Only the monitor sets the fields below. In a relay, the pointer is NULL and the descriptors
-     * are -1. */
+    /* Only a monitor sets the fields below, and the first two only if it has started the machine.
+     * Otherwise the pointer is NULL and the descriptors are -1. */
     struct vm_network *network;
     int console_fd; /* output of the guest's kernel, QEMU and virtiofsd */
     int usage_fd;   /* the file VM_USAGE, to which the guest's resource usage is written */
@@ -203,20 +233,20 @@ int vm_agent(struct err *err);
 /* Apply @frame if it is about the clock or the network. */
 int vm_agent_configure(const struct vm_frame *frame, struct err *err);
 
-/* Serve @request, VM_RUN or VM_EXEC, until its process ends. Returns an error if the process did
- * not start. */
-int vm_agent_run(int stream, const struct vm_frame *request, struct err *err);
+/* Serve @request, VM_RUN or VM_EXEC, for the container @id until its process ends. Returns an error
+ * if the process did not start. */
+int vm_agent_run(int stream, const char *id, const struct vm_frame *request, struct err *err);
 
 /* Serve VM_DIAL: connect @stream to @port in the guest, and copy data until the connection ends. */
 int vm_agent_dial(int stream, uint16_t port, struct err *err);
 
 /*
  * Serve VM_LIST: send a VM_PROCESS frame to @stream for each of up to @max processes of the
- * container, and then VM_EXITED.
+ * first container, and then VM_EXITED.
  */
 void vm_agent_list(int stream, uint32_t max);
 
-/* Return the container's current resource usage. */
-struct vm_usage vm_agent_usage(void);
+/* Return the current resource usage of the container @id. */
+struct vm_usage vm_agent_usage(const char *id);
 
 #endif

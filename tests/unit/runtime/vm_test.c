@@ -193,6 +193,30 @@ static void test_the_jail_gets_nothing_of_the_program(void **state)
                      274 << 20);
 }
 
+static void test_a_container_that_joins_shares_the_pods_part_of_the_guest(void **state)
+{
+    (void)state;
+    json_auto_t *config = oci_json_parse(
+        "{\"process\":{},\"root\":{\"path\":\"/host/root\"},"
+        "\"mounts\":[{\"type\":\"tmpfs\",\"source\":\"shm\",\"destination\":\"/dev/shm\"},"
+        "{\"type\":\"bind\",\"source\":\"/host/v\",\"destination\":\"/v\"}],"
+        "\"linux\":{\"namespaces\":[{\"type\":\"network\",\"path\":\"/host/net\"}],"
+        "\"resources\":{\"cpu\":{\"quota\":5000,\"cpus\":\"7\"}}}}");
+    static const char *const parts[] = {"\"/share/joined/c1/root\"",
+                                        "\"/share/joined/c1/1\"",
+                                        "\"/c1\"",
+                                        "/proc/1/ns/ipc",
+                                        GUEST_SHM,
+                                        GUEST_PID_NAMESPACE,
+                                        "5000"};
+    json_auto_t *machine = vm_joining_config(config, "c1");
+    cleanup_free char *inside = oci_json_text(machine);
+    for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+        assert_non_null(strstr(inside, parts[i]));
+    assert_null(strstr(inside, "/host"));
+    assert_null(strstr(inside, "cpus")); /* the guest's CPUs have other numbers */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -201,6 +225,7 @@ int main(void)
         cmocka_unit_test(test_frames_are_bounded),
         cmocka_unit_test(test_an_endless_list_of_broken_processes),
         cmocka_unit_test(test_the_jail_gets_nothing_of_the_program),
+        cmocka_unit_test(test_a_container_that_joins_shares_the_pods_part_of_the_guest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
