@@ -28,6 +28,7 @@ Section: admin
 Priority: optional
 Depends: ${libraries#shlibs:Depends=}, crun | runc, ca-certificates
 Recommends: containernetworking-plugins | kubernetes-cni, iproute2, iptables
+Breaks: wherry-vm (<< 0.11.0~)
 Description: container runtime for Kubernetes nodes
  Runs the pods of a kubelet on Wherry's runtime core, in place of containerd
  or CRI-O. It needs no Wherry cluster.

@@ -87,6 +87,8 @@ int bundle_write(const struct bundle *b, struct buf *out, struct err *err)
         json_object_set(config, "annotations", annotations);
     if (config && b->devices)
         bundle_apply_cdi(config, b->devices->cdi);
+    if (config)
+        bundle_apply_guest(config, b->spec);
     cleanup_free char *text = oci_json_text(config);
     json_decref(config);
     if (!text)

@@ -43,7 +43,7 @@ static json_t *namespaces_json(const struct bundle *b)
 {
     const struct container_spec *spec = b->spec;
     json_t *spaces = json_array();
-    if (!str_equal(spec->options.pid, "host"))
+    if (!str_equal(spec->options.pid, "host") && !spec->pod.shares_guest_pids)
         add_space(spaces, "pid", b->pid_namespace);
     add_space(spaces, "mount", NULL);
     if (options_have_userns(&spec->options))

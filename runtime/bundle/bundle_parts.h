@@ -35,6 +35,10 @@ json_t *bundle_resources(const struct bundle *b);
  * @config. */
 void bundle_apply_cdi(json_t *config, const json_t *edits);
 
+/* Make the whole @config that of a container that holds or joins its pod's guest, if @spec says so.
+ */
+void bundle_apply_guest(json_t *config, const struct container_spec *spec);
+
 /* Add "K=V" to @env, replacing an earlier K. */
 void bundle_set_env(json_t *env, const char *entry);
 

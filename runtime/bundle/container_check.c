@@ -116,7 +116,7 @@ static int check_names(const struct container_spec *spec, struct err *err)
         return err_set(err, ERR_INVALID,
                        "id: invalid value '%s': expected 1 to 32 characters from a-z, 0-9 and -",
                        str_or_empty(spec->id));
-    if (!*str_or_empty(spec->image))
+    if (!*str_or_empty(spec->image) && !str_equal(spec->pod.guest, spec->id))
         return err_set(err, ERR_INVALID, "image: missing");
     if (strlen(hostname) > (spec->pod.enabled ? HOST_NAME_MAX : HOSTNAME_MAX) ||
         strpbrk(hostname, " \t\n/"))

@@ -42,6 +42,10 @@ struct pod_options {
     char *shm_dir;
     /* The file that identifies process 1 of the pod (runtime/container/pid_namespace_holder.h). */
     char *pid_holder;
+    /* The ID of the container that holds the pod's gVisor sandbox or virtual machine
+     * (runtime/container/oci/pod_guest.h), or "". That container names itself, and has no image. */
+    char *guest;
+    bool shares_guest_pids; /* it runs in the PID namespace of that container */
     /* The container's log file, which Wherry does not rotate (runtime/container/inspect/pod_log.h).
      */
     char *log_path;

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "runtime/bundle/container_check.h"
+#include "runtime/bundle/container_record.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/bundle/cpuset.h"
 #include "runtime/bundle/idmap.h"
@@ -150,6 +151,8 @@ int pod_check(const struct container_spec *spec, struct err *err)
     if (!spec->pod.enabled &&
         !record_equal(&pod_options_type, &spec->pod, &(struct pod_options){0}))
         return err_set(err, ERR_INVALID, "pod: cannot use pod options unless 'enabled' is set");
+    if (*str_or_empty(spec->pod.guest) && !container_record_id_ok(spec->pod.guest))
+        return err_set(err, ERR_INVALID, "guest: invalid container ID '%.60s'", spec->pod.guest);
     int rv = check_paths(&spec->pod, err);
     if (rv == 0)
         rv = check_namespaces(spec, err);

@@ -20,6 +20,7 @@
 #include "runtime/container/mounts/scratch_directory.h"
 #include "runtime/container/mounts/snapshot.h"
 #include "runtime/container/oci/oci.h"
+#include "runtime/container/oci/pod_guest.h"
 #include "runtime/container/oci/vm_guest.h"
 #include "runtime/image/image.h"
 #include "runtime/shim/protocol.h"
@@ -114,13 +115,16 @@ static int fill_dir(const struct runtime *rt, const char *dir, const struct cont
         return err_errno(err, errno, "create directories in %s", dir);
     if ((rv = link_pod_cgroup(dir, spec, err)) < 0)
         return rv;
-    return container_record_save(record, spec, image->digest, err); /* which syncs @dir too */
+    /* This syncs @dir too. */
+    return container_record_save(record, spec, str_or_empty(image->digest), err);
 }
 
 /* Find the image of @spec and hold it for the container: its layers stay from then on. */
 static int find_image(struct runtime *rt, const struct container_spec *spec,
                       struct image *ret_image, struct err *err)
 {
+    if (!*str_or_empty(spec->image)) /* it holds a pod's guest */
+        return 0;
     struct image image = {0};
     int rv = image_find(rt, spec->image, &image, err);
     if (rv == 0)
@@ -147,6 +151,7 @@ static int clear_state(struct runtime *rt, const char *id, struct err *err)
     if (rv < 0)
         return err_wrap(err, "remove container %s", id);
     oci_forget(rt, id);
+    pod_guest_leave(rt, id);
     while (umount2(scratch, MNT_DETACH) == 0)
         ;
     joined_sweep(rt, id);

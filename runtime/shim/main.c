@@ -285,6 +285,10 @@ int main(int argc, char **argv)
         return shim_pause_main(&shim);
     if (is_mode(argc, argv, SHIM_MODE_HOLD) && argc == SHIM_HOLD_ARGS)
         return shim_hold_main(&shim, argv);
+    if (argc == 2 && strcmp(argv[1], SHIM_MODE_IDLE) == 0)
+        return shim_idle_main();
+    if (is_mode(argc, argv, SHIM_MODE_GVISOR) && argc > SHIM_GVISOR_ROOT + 1)
+        return shim_gvisor_main(argc, argv);
     if (is_mode(argc, argv, SHIM_MODE_STATFS))
         return statfs(argv[3], &(struct statfs){0}) < 0;
     if (is_mode(argc, argv, SHIM_MODE_INIT))

@@ -49,6 +49,14 @@
  * process 1 of a new PID namespace behind. That writes its /proc/PID/stat to FILE, and the status
  * line.
  *
+ * "wherry-shim idle" is the program of the container that holds a pod's guest
+ * (runtime/container/oci/pod_guest.h). It reaps orphans until the machine goes down.
+ *
+ * "wherry-shim gvisor -- PROCS RUNSC --root ROOT … ID" runs that command of runsc, which starts
+ * container ID in an existing sandbox. It leaves a stand-in for the container behind, and writes
+ * that one's pid to SHIM_FILE_PID. PROCS is a cgroup.procs: killing its processes ends the
+ * container.
+ *
  * Across versions: a daemon starts the shim that is installed beside it, which after an upgrade may
  * be newer than itself, and finds shims of earlier versions that run on. So arguments and files are
  * only ever added to. Versions of the socket's protocol are agreed on in HELLO and WELCOME.
@@ -88,6 +96,8 @@ enum shim_flag {
  * exits with 126 or 127. */
 #define SHIM_INIT_FAILURE "wherry-init: "
 #define SHIM_MODE_HOLD    "hold"
+#define SHIM_MODE_IDLE    "idle"
+#define SHIM_MODE_GVISOR  "gvisor"
 /* "statfs -- PATH" exits once the file system of PATH has answered. */
 #define SHIM_MODE_STATFS "statfs"
 
@@ -112,6 +122,16 @@ enum shim_hold_arg {
     SHIM_HOLD_UTS,
     SHIM_HOLD_USER,
     SHIM_HOLD_ARGS,
+};
+
+enum shim_gvisor_arg {
+    SHIM_GVISOR_PROGRAM,
+    SHIM_GVISOR_MODE, /* SHIM_MODE_GVISOR */
+    SHIM_GVISOR_DASHES,
+    SHIM_GVISOR_PROCS,
+    SHIM_GVISOR_RUNSC, /* runsc's argv[0], and on to the end */
+    SHIM_GVISOR_ROOT_OPTION,
+    SHIM_GVISOR_ROOT,
 };
 
 enum shim_fd {

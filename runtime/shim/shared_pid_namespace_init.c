@@ -131,15 +131,38 @@ static void forbid_system_calls(void)
     prctl(PR_SET_SECCOMP, MODE_FILTER, &program);
 }
 
+/* Fills in @term for await_shutdown(). */
+static void act_as_init(sigset_t *term)
+{
+    sigemptyset(term);
+    sigaddset(term, SIGTERM);
+    sigprocmask(SIG_SETMASK, term, NULL);
+    signal(SIGCHLD, SIG_IGN); /* so the kernel reaps the orphans */
+}
+
+/* A sender outside the namespace has no ID in it: the node is shutting down. */
+static void await_shutdown(const sigset_t *term)
+{
+    siginfo_t info;
+    while (sigwaitinfo(term, &info) != SIGTERM || info.si_pid != 0 || info.si_code != SI_USER)
+        ;
+}
+
+int shim_idle_main(void)
+{
+    sigset_t term;
+    act_as_init(&term);
+    await_shutdown(&term);
+    /* This exit kills the pod's containers, and it cannot see whether they have ended. */
+    sleep(SHIM_HALT_MS / 1000);
+    return 0;
+}
+
 int shim_pause_main(struct shim *shim)
 {
     sigset_t term;
-    siginfo_t info;
     shim->status_fd = SHIM_FD_STATUS;
-    sigemptyset(&term);
-    sigaddset(&term, SIGTERM);
-    sigprocmask(SIG_SETMASK, &term, NULL);
-    signal(SIGCHLD, SIG_IGN); /* so the kernel reaps the orphans */
+    act_as_init(&term);
     require(shim, setgroups(0, NULL) == 0 && setgid(NOBODY) == 0 && setuid(NOBODY) == 0,
             "drop privileges");
     /* If the caller is gone, its successor may have cleaned up before the file was there. */
@@ -148,9 +171,7 @@ int shim_pause_main(struct shim *shim)
     for (int fd = 0; fd <= SHIM_FD_STATUS; fd++)
         close(fd);
     forbid_system_calls();
-    /* A sender outside the namespace has no ID in it: the node is shutting down. */
-    while (sigwaitinfo(&term, &info) != SIGTERM || info.si_pid != 0 || info.si_code != SI_USER)
-        ;
+    await_shutdown(&term);
     /* The containers were told too, and this exit would kill them. */
     for (int ms = 0; ms < SHIM_HALT_MS && (kill(-1, 0) == 0 || errno != ESRCH); ms += HALT_POLL_MS)
         sigtimedwait(&term, NULL, &(struct timespec){.tv_nsec = HALT_POLL_MS * 1000000L});

@@ -148,6 +148,12 @@ void shim_exec_tick(struct shim *shim);
 int shim_hold_main(struct shim *shim, char **argv);
 int shim_pause_main(struct shim *shim);
 
+/* SHIM_MODE_IDLE. */
+int shim_idle_main(void);
+
+/* --- gvisor_stand_in.c: SHIM_MODE_GVISOR. */
+int shim_gvisor_main(int argc, char **argv);
+
 /* --- kill_leftover_processes.c: kill what is in the cgroup of SHIM_FILE_CGROUP, and wait for that.
  */
 void shim_kill_leftovers(const struct shim *shim);

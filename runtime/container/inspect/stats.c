@@ -8,6 +8,7 @@
 #include "runtime/common/vm_agent_protocol.h"
 #include "runtime/container/container.h"
 #include "runtime/container/lifecycle/state.h"
+#include "runtime/container/oci/pod_guest.h"
 #include "runtime/container/oci/vm_guest.h"
 
 #include <sys/stat.h>
@@ -273,6 +274,7 @@ static void read_guest(const struct runtime *rt, const char *id, struct containe
     s->oom_kills = value_of(text.data, "oom_kill");
     s->pids = value_of(text.data, "pids");
     s->pids_limit = value_of(text.data, "pids_limit");
+    s->cpu_ns = value_of(text.data, "cpu_ns") ?: s->cpu_ns; /* only if it shares the machine */
 }
 
 int container_stats(struct runtime *rt, const char *id, struct container_stats *ret,
@@ -286,6 +288,9 @@ int container_stats(struct runtime *rt, const char *id, struct container_stats *
         stats.time_ns = clock_mono_ns();
         stats_read_group(rt, group, &stats);
         read_guest(rt, id, &stats);
+        const int rv = pod_guest_read_gvisor_stats(rt, id, &stats, err);
+        if (rv < 0)
+            return rv;
         read_network(pid, &stats);
     }
     if (pid > 0 && !container_run_has_ended(rt, id, stats.run)) {

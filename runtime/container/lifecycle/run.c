@@ -56,6 +56,7 @@
 #include "runtime/container/mounts/userns.h"
 #include "runtime/container/mounts/volume_fill.h"
 #include "runtime/container/oci/oci.h"
+#include "runtime/container/oci/pod_guest.h"
 #include "runtime/container/oci/vm_guest.h"
 #include "runtime/image/image.h"
 #include "runtime/shim/protocol.h"
@@ -424,6 +425,7 @@ static int prepare(struct start *s, struct err *err)
         (rv = rootfs_mkdirs(s->root_fd, bundle_working_dir(&s->record.spec, &s->image), user.uid,
                             user.gid, s->base, err)) < 0 ||
         (rv = write_config(s, &user, err)) < 0 || (rv = oci_note(s->rt, s->id, s->oci, err)) < 0 ||
+        (rv = pod_guest_prepare(s->rt, &s->record.spec, err)) < 0 ||
         (rv = container_root_note(s->rt, s->id, s->root_fd, err)) < 0 ||
         (rv = subpath_write_list(&s->record.spec, s->state_dir, err)) < 0 ||
         (rv = pod_log_prepare(&s->record.spec, s->state_dir, err)) < 0 ||
@@ -480,10 +482,12 @@ static int launch(struct start *s, int status_fd, struct err *err)
     cleanup_free char *run = str_printf("%lld", (long long)s->run);
     cleanup_free char *log = log_argument(s->rt, &s->record.spec, is_slow(s));
     const char *oom_name = s->rt->cgroup_mode == CGROUP_V2 ? "memory.events" : "memory.oom_control";
-    cleanup_free char *oom = s->oci->vm ? str_printf("%s/" VM_DIR "/" VM_USAGE, s->state_dir)
-                                        : cgroup_file(s->rt, "memory", s->group, oom_name);
+    cleanup_free char *gvisor = pod_guest_gvisor_group(s->rt, s->id);
+    cleanup_free char *oom = s->oci->vm
+                                 ? str_printf("%s/" VM_DIR "/" VM_USAGE, s->state_dir)
+                                 : cgroup_file(s->rt, "memory", gvisor ?: s->group, oom_name);
     cleanup_free char *join = NULL;
-    if (s->oci->hide)
+    if (s->oci->hide && !gvisor) /* whose stand-in must outlive the group */
         join = str_printf("%s%s/cgroup.procs", s->oci->hide, s->group);
     char *const owned[6] = {program, run, log, oom, join};
     /* One group for all shims: a group takes more memory than a shim does. */
@@ -503,6 +507,7 @@ static int launch(struct start *s, int status_fd, struct err *err)
     int join_fds[CGROUP_MOUNTS_MAX];
     size_t join_n = cgroup_open_procs(s->rt, shims, join_fds);
     char **oci = s->oci->ops->run_argv(s->rt, s->oci, s->id, s->state_dir, s->checkpoint);
+    oci = pod_guest_run_argv(s->rt, s->id, oci);
     const char **argv = shim_argv(s, oci, owned);
     const int keep[] = {status_fd, s->mount_fd};
     struct process p = {.argv = argv,
@@ -611,6 +616,8 @@ static int fill_for_steps(struct runtime *rt, const char *id, struct err *err)
 
 static int find_image(struct start *s, struct err *err)
 {
+    if (!*str_or_empty(s->record.spec.image)) /* it holds a pod's guest */
+        return 0;
     if (s->step == 0)
         return image_find(s->rt, s->record.image_digest, &s->image, err);
     free(steal(&s->layer_dir));

@@ -13,6 +13,7 @@
 #include "runtime/common/systemd_cgroup.h"
 #include "runtime/container/inspect/stats.h"
 #include "runtime/container/oci/oci.h"
+#include "runtime/container/oci/pod_guest.h"
 #include "runtime/container/oci/vm_guest.h"
 
 #include <errno.h>
@@ -410,7 +411,9 @@ int container_update(struct runtime *rt, const char *id, unsigned set,
     cleanup_free char *group = container_group(rt, id);
     cleanup_free char *dir = container_data_dir(rt, id);
     cleanup_free char *path = str_printf("%s/spec.json", dir);
-    bool runs = state.status == CONTAINER_RUNNING;
+    /* In a pod's gVisor sandbox, only the limits of the pod's cgroup apply. */
+    cleanup_free char *gvisor = pod_guest_gvisor_group(rt, id);
+    bool runs = state.status == CONTAINER_RUNNING && !gvisor;
     cleanup_free char *guest = runs ? vm_guest_dir(rt, id) : NULL;
     if (guest && record_equal(&container_spec_type, &spec, &record.spec))
         return 0;

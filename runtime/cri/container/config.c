@@ -68,16 +68,16 @@ static int set_process(const struct spec_draft *d, struct err *err)
 }
 
 /* A pod cannot ask for a limit, and some programs, such as Envoy, do not raise their soft one. */
-static void set_open_files(const struct spec_draft *d)
+static void set_open_files(struct arena *arena, struct container_spec *spec)
 {
     struct rlimit own;
     int64_t files = OPEN_FILES_MAX;
     if (getrlimit(RLIMIT_NOFILE, &own) == 0 && own.rlim_max < OPEN_FILES_MAX)
         files = (int64_t)own.rlim_max;
-    struct ulimit_spec *limit = arena_alloc(d->arena, sizeof(*limit));
-    *limit = (struct ulimit_spec){arena_string(d->arena, "nofile"), files, files};
-    d->spec->options.ulimits = limit;
-    d->spec->options.ulimits_n = 1;
+    struct ulimit_spec *limit = arena_alloc(arena, sizeof(*limit));
+    *limit = (struct ulimit_spec){arena_string(arena, "nofile"), files, files};
+    spec->options.ulimits = limit;
+    spec->options.ulimits_n = 1;
 }
 
 static int set_log(const struct spec_draft *d, const struct cri_sandbox *sandbox, struct err *err)
@@ -157,7 +157,6 @@ static int set_namespaces(const struct spec_draft *d, const struct sandbox_entry
                        "a container of runtime class %s cannot join the PID or IPC namespace of "
                        "the host or of another container",
                        sandbox->runtime);
-    spec->netns = sandbox->sandbox.netns;
     if (!*spec->netns)
         spec->options.uts = host;
     else if (sandbox_shares_uts(sandbox))
@@ -172,16 +171,24 @@ static int set_namespaces(const struct spec_draft *d, const struct sandbox_entry
         spec->options.pid = host;
     if (pid == CRI_MODE(POD) && sandbox_shares_pid(sandbox))
         spec->pod.pid_holder = sandbox_file(d, sandbox, SANDBOX_PID_HOLDER);
+    spec->pod.shares_guest_pids = pid == CRI_MODE(POD) && sandbox->guest;
     return pid == CRI_MODE(TARGET) ? join_target(d, sandbox, own->target_id, err) : 0;
 }
 
-static void set_hostname(const struct spec_draft *d, const struct cri_sandbox *sandbox)
+void container_config_of_pod(struct arena *arena, const struct sandbox_entry *entry,
+                             struct container_spec *spec)
 {
+    const struct cri_sandbox *sandbox = &entry->sandbox;
     char own[HOST_NAME_MAX + 1] = "";
+    spec->options.runtime = entry->runtime;
+    spec->netns = sandbox->netns;
+    spec->pod.enabled = true;
+    spec->pod.guest = entry->guest;
     if (*sandbox->netns && *sandbox->config->hostname)
-        d->spec->hostname = sandbox->config->hostname;
+        spec->hostname = sandbox->config->hostname;
     else if (gethostname(own, sizeof(own)) == 0)
-        d->spec->hostname = arena_string(d->arena, own);
+        spec->hostname = arena_string(arena, own);
+    set_open_files(arena, spec);
 }
 
 /* A guest's kernel does not see what was set in the sandbox's namespaces. */
@@ -204,12 +211,13 @@ int container_config_translate(const struct spec_draft *d, const struct containe
         return err_set(err, ERR_INVALID, "a Linux node cannot run a Windows container");
     spec->id = arena_string(d->arena, entry->container.core_id);
     spec->image = entry->container.image_id;
-    spec->options.runtime = entry->sandbox->runtime;
-    spec->pod.enabled = true;
-    spec->pod.cgroup_parent = sandbox->cgroup;
-    spec->pod.cgroup_name = cgroup_driver_container_name(d->arena, &entry->container);
-    set_hostname(d, sandbox);
-    set_open_files(d);
+    container_config_of_pod(d->arena, entry->sandbox, spec);
+    /* With a guest, its cgroup has only a stand-in. If the kubelet found that in the pod's cgroup,
+     * it would report the stand-in's usage as the container's. */
+    if (!entry->sandbox->guest) {
+        spec->pod.cgroup_parent = sandbox->cgroup;
+        spec->pod.cgroup_name = cgroup_driver_container_name(d->arena, &entry->container);
+    }
     if (d->isolated)
         pass_sysctls(d, sandbox->config->linux_);
     container_config_resources(d->arena, d->config->linux_->resources, spec);

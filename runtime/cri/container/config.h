@@ -21,8 +21,8 @@ struct spec_draft {
     struct arena *arena;
     const CRI(ContainerConfig) *config; /* has been through container_config_complete() */
     const struct oci_runtime *oci;
-    bool isolated;          /* the container has its own kernel (gVisor or a virtual machine) */
-    bool may_be_privileged; /* the pod sandbox allows privileged containers */
+    bool isolated;                /* the container runs in gVisor or a virtual machine */
+    bool may_be_privileged;       /* the pod sandbox allows privileged containers */
     const char *apparmor_profile; /* the node's default; NULL: the built-in one */
     char *const *image_volumes;   /* the image's VOLUMEs, NULL-terminated; may be NULL */
     const char *volumes_dir;      /* holds the image's volumes; removed with the container */
@@ -41,6 +41,11 @@ int container_config_translate(const struct spec_draft *draft, const struct cont
                                struct err *err);
 
 /* --- parts of the translation ----------------------------------------------------------------- */
+
+/* Set the parts of @spec that are the same for all containers of the pod @entry, and for the holder
+ * of its guest. */
+void container_config_of_pod(struct arena *arena, const struct sandbox_entry *entry,
+                             struct container_spec *spec);
 
 /* Set the spec's user, groups, capabilities, security profiles, and masked and read-only paths. May
  * read a seccomp profile from disk. Defined in security.c. */

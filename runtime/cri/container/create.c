@@ -27,7 +27,6 @@ static int check_ready(const struct sandbox_entry *sandbox, struct err *err)
     return 0;
 }
 
-/* Two kernels cannot share the pod's address and its loopback interface. */
 static int check_sibling(const struct container_entry *entry, const struct cri_container *other,
                          struct err *err)
 {
@@ -36,11 +35,13 @@ static int check_sibling(const struct container_entry *entry, const struct cri_c
     if (str_equal(name->name, own->name) && name->attempt == own->attempt)
         return err_set(err, ERR_EXISTS, "attempt %u of container %.64s already exists, with ID %s",
                        own->attempt, own->name, other->id);
-    if (entry->sandbox->sandbox.isolated && cri_container_status(other).state == CRI_RUNNING)
+    /* Without a guest each has its own kernel, and two kernels cannot share the pod's address. */
+    if (entry->sandbox->sandbox.isolated && !entry->sandbox->guest &&
+        cri_container_status(other).state == CRI_RUNNING)
         return err_set(err, ERR_UNSUPPORTED,
-                       "runtime class %s runs one container of a pod at a time, and %.64s is "
-                       "running; move the other container to a pod of its own",
-                       entry->sandbox->runtime, name->name);
+                       "this pod runs one container at a time, because an earlier release started "
+                       "it, and %.64s is running; recreate the pod",
+                       name->name);
     return 0;
 }
 

@@ -37,9 +37,20 @@ bool cgroup_driver_is_systemd(const struct cri *cri)
     return is_systemd;
 }
 
+static char *name_in(struct arena *arena, const struct cri_sandbox *sandbox, const char *prefix,
+                     const char *id)
+{
+    return arena_printf(arena, "%s-%s%s", prefix, id,
+                        systemd_is_slice(sandbox->cgroup) ? SYSTEMD_SCOPE : "");
+}
+
 /* cAdvisor asks for the labels of a cgroup only if it has CRI-O's prefix. */
 char *cgroup_driver_container_name(struct arena *arena, const struct cri_container *container)
 {
-    return arena_printf(arena, "crio-%s%s", container->id,
-                        systemd_is_slice(container->sandbox->cgroup) ? SYSTEMD_SCOPE : "");
+    return name_in(arena, container->sandbox, "crio", container->id);
+}
+
+char *cgroup_driver_guest_name(struct arena *arena, const struct cri_sandbox *sandbox)
+{
+    return name_in(arena, sandbox, "guest", sandbox->id);
 }

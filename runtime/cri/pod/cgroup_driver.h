@@ -13,6 +13,7 @@
 struct arena;
 struct cri;
 struct cri_container;
+struct cri_sandbox;
 struct err;
 struct runtime;
 
@@ -26,5 +27,8 @@ bool cgroup_driver_is_systemd(const struct cri *cri);
 
 /* Return the name of the cgroup of @container inside that of its pod, allocated in @arena. */
 char *cgroup_driver_container_name(struct arena *arena, const struct cri_container *container);
+
+/* The same for the guest of @sandbox (sandbox_guest.h). */
+char *cgroup_driver_guest_name(struct arena *arena, const struct cri_sandbox *sandbox);
 
 #endif

@@ -20,16 +20,10 @@ enum {
     RETRY_US = 50000,
 };
 
-/* One run of ip(8), which writes to @file of the sandbox or reads from it. */
+/* One run of ip(8), which reads @file of the sandbox. */
 struct step {
     const char *argv[7];
     const char *file;
-};
-
-static const struct step saving[] = {
-    {{"ip", "address", "save"}, "addresses"},
-    {{"ip", "-4", "route", "save"}, "routes4"},
-    {{"ip", "-6", "route", "save"}, "routes6"},
 };
 
 /* An address brings a route to its subnet, which plugins such as ptp had replaced. */
@@ -41,15 +35,14 @@ static const struct step restoring[] = {
     {{"ip", "-6", "route", "restore"}, "routes6"},
 };
 
-static int run_step(const struct sandbox_entry *entry, const struct step *step, bool saves,
-                    struct err *err)
+static int run_step(const struct sandbox_entry *entry, const struct step *step, struct err *err)
 {
     cleanup_free char *path = str_printf("%s/%s", entry->dir, step->file);
-    cleanup_close int fd = open(path, O_CLOEXEC | (saves ? O_WRONLY | O_CREAT : O_RDONLY), 0600);
+    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC);
     cleanup_buf struct buf said = BUF_INIT;
     if (fd < 0)
         return err_errno(err, errno, "open %s", path);
-    const int stdio[] = {saves ? PROCESS_NULL : fd, saves ? fd : PROCESS_NULL, PROCESS_NULL};
+    const int stdio[] = {fd, PROCESS_NULL, PROCESS_NULL};
     int status =
         process_communicate(&(struct process){.argv = step->argv, .stdio = stdio},
                             &(struct process_io){.errors = &said, .max_bytes = IP_OUTPUT_MAX},
@@ -58,17 +51,17 @@ static int run_step(const struct sandbox_entry *entry, const struct step *step, 
     if (status == ERR_NOTFOUND)
         return err_set(err, ERR_UNAVAILABLE, "gVisor pods need the program ip; install iproute2");
     if (status > 0)
-        return err_set(err, ERR_FAILED, "cannot %s the gVisor pod's network settings (%s): %.*s",
-                       saves ? "save" : "restore", step->file, (int)strcspn(text, "\n"), text);
+        return err_set(err, ERR_FAILED,
+                       "cannot restore the gVisor pod's network settings (%s): %.*s", step->file,
+                       (int)strcspn(text, "\n"), text);
     return status;
 }
 
-static int run_steps(const struct sandbox_entry *entry, const struct step *steps, size_t n,
-                     struct err *err)
+int sandbox_addresses_restore(const struct sandbox_entry *entry, struct err *err)
 {
     const struct oci_runtime *oci;
     int home;
-    if (!entry->sandbox.isolated)
+    if (!entry->sandbox.isolated || entry->guest)
         return 0;
     int rv = oci_find(entry->pods->rt, entry->runtime, &oci, err);
     if (rv < 0 || oci->vm || (rv = netns_enter(entry->sandbox.netns, &home, err)) < 0)
@@ -78,20 +71,10 @@ static int run_steps(const struct sandbox_entry *entry, const struct step *steps
     file_write_kernel("/proc/sys/net/ipv6/conf/all/accept_dad", "0", NULL);
     file_write_kernel("/proc/sys/net/ipv6/conf/" CNI_INTERFACE "/accept_dad", "0", NULL);
     int64_t until_ms = clock_boot_ms() + TENTATIVE_MS;
-    for (size_t i = 0; i < n && rv == 0; i++)
-        while ((rv = run_step(entry, &steps[i], steps == saving, err)) == ERR_FAILED &&
-               steps == restoring && clock_boot_ms() < until_ms)
+    for (size_t i = 0; i < ARRAY_SIZE(restoring) && rv == 0; i++)
+        while ((rv = run_step(entry, &restoring[i], err)) == ERR_FAILED &&
+               clock_boot_ms() < until_ms)
             usleep(RETRY_US);
     netns_leave(home);
     return rv;
-}
-
-int sandbox_addresses_save(const struct sandbox_entry *entry, struct err *err)
-{
-    return run_steps(entry, saving, ARRAY_SIZE(saving), err);
-}
-
-int sandbox_addresses_restore(const struct sandbox_entry *entry, struct err *err)
-{
-    return run_steps(entry, restoring, ARRAY_SIZE(restoring), err);
 }

@@ -70,6 +70,9 @@ static int load_container(struct cri_pods *pods, const char *core_id, struct err
                        "another program; give wherry-cri a --data-dir of its "
                        "own",
                        pods->options->data_dir, core_id);
+    cleanup_sandbox struct cri_sandbox *sandbox = NULL;
+    if (cri_sandbox_find(pods, core_id, &sandbox, NULL) == 0) /* it holds that sandbox's guest */
+        return 0;
     cleanup_container struct cri_container *container = NULL;
     int rv = cri_record_load(pods, core_id, &container, err);
     if (rv == ERR_CORRUPT || rv == ERR_NOTFOUND) {

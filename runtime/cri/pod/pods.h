@@ -45,7 +45,7 @@ struct cri_sandbox {
     char id[CRI_ID_LENGTH + 1];
     CRI(PodSandboxConfig) *config; /* its metadata is never NULL */
     char *handler;                 /* the runtime class; "": the default */
-    bool isolated;                 /* its containers have a kernel of their own (runsc, vm) */
+    bool isolated;                 /* it runs on a kernel of its own (runsc, vm) */
     /* the path of its network namespace, valid while the sandbox is ready; "" means the host's
      * network */
     char *netns;

@@ -11,10 +11,10 @@
 #include "runtime/cri/cni/cni_config.h"
 #include "runtime/cri/container/lifecycle.h"
 #include "runtime/cri/pod/cgroup_driver.h"
-#include "runtime/cri/pod/gvisor_addresses.h"
 #include "runtime/cri/pod/record_file.h"
 #include "runtime/cri/pod/sandbox_config.h"
 #include "runtime/cri/pod/sandbox_files.h"
+#include "runtime/cri/pod/sandbox_guest.h"
 #include "runtime/cri/pod/sandbox_network.h"
 #include "runtime/cri/pod/sandbox_record.h"
 #include "runtime/cri/pod/table.h"
@@ -68,7 +68,8 @@ static int release(struct sandbox_entry *entry, struct err *err)
         return err->code;
     if (sandbox_phase(entry) == SANDBOX_READY)
         sandbox_set_phase(entry, SANDBOX_NOT_READY);
-    if (for_each_container(entry, lifecycle_end, err) < 0 || delete_network(entry, err) < 0)
+    if (sandbox_guest_kill(entry, err) < 0 || for_each_container(entry, lifecycle_end, err) < 0 ||
+        sandbox_guest_remove(entry, err) < 0 || delete_network(entry, err) < 0)
         return err->code;
     return sandbox_files_remove(entry, err);
 }
@@ -147,7 +148,10 @@ static int choose_runtime(struct sandbox_entry *entry, struct err *err)
     /* By name, so that a restart with another default cannot weaken a running pod. */
     entry->runtime = arena_string(&entry->arena, *s->handler ? s->handler : oci->name);
     s->isolated = oci_isolates(oci);
-    return s->isolated ? sandbox_config_check_isolated(s->config, entry->runtime, oci->vm, err) : 0;
+    if (!s->isolated)
+        return 0;
+    sandbox_guest_assign(entry);
+    return sandbox_config_check_isolated(s->config, entry->runtime, oci->vm, err);
 }
 
 static void choose_cgroup(struct sandbox_entry *entry)
@@ -190,13 +194,14 @@ void sandbox_guess(struct sandbox_entry *entry)
     s->created_ns = stored_now_ns();
     choose_cgroup(entry);
     entry->owns_cgroup = true;
+    sandbox_guest_assign(entry);
     choose_network(entry, &ignored);
 }
 
 static int add_network(struct sandbox_entry *entry, struct err *err)
 {
     struct cni_addresses addresses;
-    if (call_cni(entry, true, err) < 0 || sandbox_addresses_save(entry, err) < 0 ||
+    if (call_cni(entry, true, err) < 0 ||
         cni_result_addresses(json_object_get(entry->network, "result"), &addresses, err) < 0)
         return err->code;
     SCOPED_LOCK(&entry->pods->lock);
@@ -207,7 +212,7 @@ static int add_network(struct sandbox_entry *entry, struct err *err)
 static int build(struct sandbox_entry *entry, struct err *err)
 {
     if (sandbox_files_create(entry, err) < 0 || (entry->network && add_network(entry, err) < 0) ||
-        sandbox_files_finish(entry, err) < 0)
+        sandbox_guest_start(entry, err) < 0 || sandbox_files_finish(entry, err) < 0)
         return err->code;
     entry->complete = true;
     return sandbox_record_save(entry, err);

@@ -4,14 +4,15 @@
  *
  * A "sandbox" is what the containers of one Kubernetes pod share: its namespaces, network and
  * parent cgroup. Its "record" is the file that describes it (sandbox_record.h). CNI ADD and DEL run
- * the plugins that connect it to the network and disconnect it (cni/cni.h).
+ * the plugins that connect it to the network and disconnect it (cni/cni.h). Some sandboxes have a
+ * "guest" (sandbox_guest.h).
  *
  * The calls take these steps, in order:
  *
- *     Run:     write the sandbox's record to disk, create the namespaces, run CNI ADD, set the
- *              sysctls, mark the sandbox as ready, save the record as complete
- *     Stop:    remove the ready mark, kill the containers, run CNI DEL, remove the namespaces,
- *              save the record without its network
+ *     Run:     write the sandbox's record to disk, create the namespaces, run CNI ADD, start the
+ *              guest or set the sysctls, mark the sandbox as ready, save the record as complete
+ *     Stop:    remove the ready mark, kill the guest and the containers, run CNI DEL, remove the
+ *              namespaces, save the record without its network
  *     Remove:  do the steps of Stop, then remove the containers, the cgroup and the record
  *
  * Each step of Stop and Remove is safe to repeat, so a call that a crash interrupted is simply made

@@ -258,8 +258,7 @@ int sandbox_config_check_isolated(const CRI(PodSandboxConfig) *config, const cha
                                                                          : NULL;
     if (!setting)
         return 0;
-    return err_set(
-        err, ERR_UNSUPPORTED,
-        "runtime class %s does not support %s: its containers have a kernel of their own", handler,
-        setting);
+    return err_set(err, ERR_UNSUPPORTED,
+                   "runtime class %s does not support %s: its pods have a kernel of their own",
+                   handler, setting);
 }

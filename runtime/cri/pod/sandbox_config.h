@@ -19,7 +19,7 @@ void sandbox_config_complete(struct arena *arena, CRI(PodSandboxConfig) *config)
  * wherry-cri does not support a setting. */
 int sandbox_config_check(const CRI(PodSandboxConfig) *config, struct err *err);
 
-/* Validate @config for the runtime class @handler, whose containers have their own kernel (gVisor
+/* Validate @config for the runtime class @handler, whose pods have their own kernel (gVisor
  * or a virtual machine). Returns ERR_UNSUPPORTED if a setting cannot work there. Sysctls are
  * accepted only if @vm is true, which means a virtual machine. */
 int sandbox_config_check_isolated(const CRI(PodSandboxConfig) *config, const char *handler, bool vm,

@@ -7,6 +7,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/container/pid_namespace_holder.h"
 #include "runtime/cri/pod/sandbox_config.h"
+#include "runtime/cri/pod/sandbox_guest.h"
 #include "runtime/cri/pod/table.h"
 #include "runtime/net/netns.h"
 #include "runtime/net/network.h"
@@ -256,7 +257,8 @@ bool sandbox_files_are_ready(const struct sandbox_entry *entry)
            str_equal(boot_id.data, entry->pods->rt->boot_id) &&
            (!*entry->sandbox.netns || netns_inode(entry->sandbox.netns, &inode, NULL) == 0) &&
            (!sandbox_shares_ipc(entry) || netns_inode(ipc, &inode, NULL) == 0) &&
-           (!sandbox_shares_pid(entry) || pid_holder_pid(holder) > 0);
+           (!sandbox_shares_pid(entry) || pid_holder_pid(holder) > 0) &&
+           !sandbox_guest_is_lost(entry);
 }
 
 /* --- removal ---------------------------------------------------------------------------------- */

@@ -26,8 +26,8 @@ struct sandbox_entry;
 #define SANDBOX_PID_HOLDER "pid-holder"
 #define SANDBOX_CNI_LOCK   "cni.lock"
 
-/* Return true if the sandbox's containers share its IPC, UTS or PID namespace. Containers that have
- * their own kernel (gVisor or a virtual machine) never share these namespaces. */
+/* Return true if the sandbox's containers share its IPC, UTS or PID namespace. Containers in gVisor
+ * or a virtual machine never use namespaces of the node's kernel. */
 bool sandbox_shares_ipc(const struct sandbox_entry *entry);
 bool sandbox_shares_uts(const struct sandbox_entry *entry);
 bool sandbox_shares_pid(const struct sandbox_entry *entry);
@@ -50,8 +50,8 @@ int sandbox_files_create(const struct sandbox_entry *entry, struct err *err);
  * sandbox has its network interface. */
 int sandbox_files_finish(const struct sandbox_entry *entry, struct err *err);
 
-/* Return true if the sandbox was marked as ready since the machine booted, and its namespaces still
- * exist. */
+/* Return true if the sandbox was marked as ready since the machine booted, and its namespaces and
+ * its guest still exist. */
 bool sandbox_files_are_ready(const struct sandbox_entry *entry);
 
 /* Remove the sandbox's "ready" mark. */

@@ -5,6 +5,7 @@
 #include "base/fs/file.h"
 #include "runtime/cri/pod/record_file.h"
 #include "runtime/cri/pod/sandbox_config.h"
+#include "runtime/cri/pod/sandbox_guest.h"
 #include "runtime/cri/pod/table.h"
 
 #include <errno.h>
@@ -18,12 +19,12 @@ static char *record_path(const struct sandbox_entry *entry)
 int sandbox_record_save(const struct sandbox_entry *entry, struct err *err)
 {
     const struct cri_sandbox *s = &entry->sandbox;
-    json_t *record =
-        json_pack("{s:I, s:s, s:s, s:b, s:s, s:s, s:b, s:b, s:O*, s:o}", "created_ns",
-                  (json_int_t)s->created_ns, "handler", s->handler, "runtime", entry->runtime,
-                  "isolated", s->isolated, "netns", s->netns, "cgroup", s->cgroup, "owns_cgroup",
-                  entry->owns_cgroup, "complete", entry->complete, "network", entry->network,
-                  "config", stored_message(&s->config->base));
+    json_t *record = json_pack(
+        "{s:I, s:s, s:s, s:b, s:b, s:s, s:s, s:b, s:b, s:O*, s:o}", "created_ns",
+        (json_int_t)s->created_ns, "handler", s->handler, "runtime", entry->runtime, "isolated",
+        s->isolated, "has_guest", entry->guest != NULL, "netns", s->netns, "cgroup", s->cgroup,
+        "owns_cgroup", entry->owns_cgroup, "complete", entry->complete, "network", entry->network,
+        "config", stored_message(&s->config->base));
     if (!record)
         return err_set(err, ERR_INVALID,
                        "cannot save the pod sandbox: one of its paths is not valid UTF-8");
@@ -61,6 +62,8 @@ int sandbox_record_load(struct sandbox_entry *entry, struct err *err)
     s->created_ns = stored_get_number(record, "created_ns");
     s->handler = arena_string(arena, stored_get_text(record, "handler"));
     s->isolated = json_is_true(json_object_get(record, "isolated"));
+    if (json_is_true(json_object_get(record, "has_guest")))
+        sandbox_guest_assign(entry);
     s->netns = arena_string(arena, stored_get_text(record, "netns"));
     s->cgroup = arena_string(arena, stored_get_text(record, "cgroup"));
     entry->runtime = arena_string(arena, stored_get_text(record, "runtime"));

@@ -71,10 +71,12 @@ static void check_sandboxes(struct watcher *w)
     struct cri_sandbox **list = table_sandboxes_in(w->pods, SANDBOX_READY);
     for (size_t i = 0; list[i]; i++) {
         struct sandbox_entry *entry = sandbox_entry_of(list[i]);
-        if (!sandbox_shares_pid(entry) || pthread_mutex_trylock(&entry->busy) != 0)
+        if (!(sandbox_shares_pid(entry) || entry->guest) ||
+            pthread_mutex_trylock(&entry->busy) != 0)
             continue;
         if (sandbox_phase(entry) == SANDBOX_READY && !sandbox_files_are_ready(entry)) {
-            log_warn("cri", "sandbox %.12s has lost its PID namespace", list[i]->id);
+            log_warn("cri", "sandbox %.12s has lost its %s", list[i]->id,
+                     entry->guest ? "gVisor sandbox or virtual machine" : "PID namespace");
             sandbox_set_phase(entry, SANDBOX_NOT_READY);
         }
         pthread_mutex_unlock(&entry->busy);

@@ -3,9 +3,9 @@
  * watcher - the thread that keeps the table of pods (table.h) up to date.
  *
  * The thread notices container exits at once. Within seconds, it also notices if a container's
- * supervisor (its shim) or process 1 of a pod was killed. At startup, a second thread removes the
- * sandboxes whose creation never finished, so that a slow CNI plugin delays neither the server nor
- * the first thread.
+ * supervisor (its shim), or process 1 or the guest of a pod was killed. At startup, a second thread
+ * removes the sandboxes whose creation never finished, so that a slow CNI plugin delays neither the
+ * server nor the first thread.
  */
 #ifndef WHERRY_RUNTIME_CRI_POD_WATCHER_H
 #define WHERRY_RUNTIME_CRI_POD_WATCHER_H

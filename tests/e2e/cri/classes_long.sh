@@ -22,6 +22,10 @@ runtimeClassName: $1
 volumes: [{name: site, emptyDir: {}}]
 initContainers:
   - {name: fill, image: "$busybox", command: [sh, -c, "echo hello >/site/index.html"], volumeMounts: &site [{name: site, mountPath: /site}]}
+  - name: side
+    image: $busybox
+    restartPolicy: Always
+    command: [sh, -c, "echo side >/dev/shm/index.html; exec httpd -f -p 81 -h /dev/shm"]
 containers:
   - name: web
     image: $busybox
@@ -36,6 +40,10 @@ serves() { web_pod "$1" && pod_ready "$1" && same hello "$(fetch "http://$(pod_f
 
 has_own_kernel() { [ "$(pod_logs "$1" web | grep -E '^[0-9]+\.')" != "$(uname -r)" ] && pod_logged "$1" '^[0-9]+\.' web; }
 
+reaches_sidecar() {
+    same $'side\nside' "$(k exec "$1" -c web -- sh -c 'printf "GET / HTTP/1.0\n\n" | nc 127.0.0.1 81 | tail -n 1; cat /dev/shm/index.html' 2>&1)"
+}
+
 forwards() {
     kube_start forward kubectl port-forward "$1" 18080:80
     kube_wait 20 "the forwarded port" eval 'fetch http://127.0.0.1:18080/ | grep hello' && kube_kill forward
@@ -44,15 +52,17 @@ forwards() {
 restarts() {
     k exec "$1" -c web -- touch /site/stop
     pod_wait "$1" '.containerStatuses[0] | .restartCount == 1 and .ready' &&
+        pod_is "$1" '.initContainerStatuses[1] | .restartCount == 0 and .ready' &&
         same hello "$(fetch "http://$(pod_field "$1" .status.podIP)/")"
 }
 
 for class in runc runsc vm; do
-    test_case "$class: a pod with an init container serves on its address" serves $class
+    test_case "$class: a pod with an init container and a sidecar serves on its address" serves $class
     [ $class = runc ] || test_case "$class: its log shows another kernel" has_own_kernel $class
     test_case "$class: exec" same hello "$(k exec $class -c web -- cat /site/index.html 2>&1)"
+    test_case "$class: the sidecar shares localhost and /dev/shm" kube_wait 30 "its page" reaches_sidecar $class
     test_case "$class: port-forward" forwards $class
-    test_case "$class: a container restarts on the same address" restarts $class
+    test_case "$class: a container restarts alone, on the same address" restarts $class
     test_case "$class: the pod can be deleted" pod_delete $class
 done
 

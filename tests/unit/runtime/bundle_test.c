@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "runtime/bundle/bundle.h"
 #include "runtime/bundle/capability.h"
+#include "runtime/bundle/container_check.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/bundle/device.h"
 #include "runtime/bundle/machine.h"
@@ -146,6 +147,37 @@ static void test_defaults(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(wanted); i++)
         assert_non_null(strstr(all, wanted[i]));
     json_decref(json);
+}
+
+static const char *annotation(json_t *config, const char *name)
+{
+    return str_or_empty(
+        json_string_value(json_object_get(json_object_get(config, "annotations"), name)));
+}
+
+static void test_containers_join_their_pods_guest(void **state)
+{
+    (void)state;
+    struct container_spec spec = {.id = "g", .pod = {.enabled = true, .guest = "g"}};
+    assert_int_equal(container_check(&spec, &err), 0);
+    json_auto_t *holder = config_of(&spec);
+    assert_string_equal(annotation(holder, "io.kubernetes.cri.container-type"), "sandbox");
+    assert_at(holder, "linux.namespaces.0.type", "\"pid\"");
+
+    spec.id = "c";
+    assert_int_equal(container_check(&spec, &err), ERR_INVALID); /* it needs an image */
+    spec.image = "web:1";
+    spec.pod.shares_guest_pids = true;
+    json_auto_t *joiner = config_of(&spec);
+    cleanup_free char *shm =
+        str_printf("\"%s\"", annotation(holder, "dev.gvisor.spec.mount.shm.source"));
+    assert_string_equal(annotation(joiner, "io.kubernetes.cri.container-type"), "container");
+    assert_string_equal(annotation(joiner, "io.kubernetes.cri.sandbox-id"), "g");
+    assert_at(joiner, "mounts.6.source", shm);
+    assert_at(joiner, "linux.namespaces.0.type", "\"mount\"");
+
+    spec.pod.guest = "../g";
+    assert_int_equal(container_check(&spec, &err), ERR_INVALID);
 }
 
 static void test_spec_wins(void **state)
@@ -346,13 +378,10 @@ int main(void)
 {
     reset_machine();
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_defaults),
-        cmocka_unit_test(test_spec_wins),
-        cmocka_unit_test(test_entrypoint_clears_cmd),
-        cmocka_unit_test(test_signals),
-        cmocka_unit_test(test_users),
-        cmocka_unit_test(test_short_lines),
-        cmocka_unit_test(test_hostile_root),
+        cmocka_unit_test(test_defaults),    cmocka_unit_test(test_containers_join_their_pods_guest),
+        cmocka_unit_test(test_spec_wins),   cmocka_unit_test(test_entrypoint_clears_cmd),
+        cmocka_unit_test(test_signals),     cmocka_unit_test(test_users),
+        cmocka_unit_test(test_short_lines), cmocka_unit_test(test_hostile_root),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

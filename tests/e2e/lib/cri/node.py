@@ -81,8 +81,8 @@ class Node(Server):
             del self.argv[self.argv.index("--import"):self.argv.index("--import") + 2]
         return self
 
-    def network(self, *plugins, version="1.0.0"):
-        write(self.cni_dir + "/10-test.conflist", json.dumps({"cniVersion": version, "name": "test", "plugins": plugins}))
+    def network(self, *plugins, version="1.0.0", name="test"):
+        write(self.cni_dir + "/10-test.conflist", json.dumps({"cniVersion": version, "name": name, "plugins": plugins}))
 
     def pod_config(self, namespaces=None, security=None, linux=None, name=None, **fields):
         """A PodSandboxConfig as a kubelet sends it."""
@@ -146,7 +146,7 @@ class Node(Server):
                                       f"{self.run_dir}/sandboxes/*", f"{self.run_dir}/containers/*", f"{self.run_dir}/netns/*",
                                       f"{self.run_dir}/exits/*", "/var/lib/cni/networks/*/[0-9]*")
                  for path in glob.glob(pattern)]
-        for group in (f"{self.cgroups}/*/", f"{self.cgroups.removesuffix('-pods')}/pod-*/"):
+        for group in (f"{self.cgroups}/*/", *(self.cgroups.removesuffix("-pods") + own for own in ("/pod-*/", "/container/[0-9a-f]*/"))):
             found += glob.glob("/sys/fs/cgroup" + group) + glob.glob("/sys/fs/cgroup/*" + group)
         found += [line for line in read("/proc/self/mountinfo").splitlines() if f" {self.run_dir}/" in line or self.data in line]
         found += run("ip", "-o", "link", "show", "type", "veth").splitlines()

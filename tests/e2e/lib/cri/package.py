@@ -27,6 +27,7 @@ DPKG = ["dpkg", "--log=/dev/null", "--no-triggers", "--force-unsafe-io"]
 def it_installs_and_shares_no_file_with_the_package_wherry():
     assert "unix:///run/wherry-cri/cri.sock" in run(*DPKG, "-i", DEB)
     assert "wherry" not in run("dpkg-deb", "-f", DEB, "Depends")
+    assert "wherry-vm (<< " in run("dpkg-deb", "-f", DEB, "Breaks")  # whose machines no container could join
     files = [path for path in run("dpkg", "-L", "wherry-cri").splitlines() if not os.path.isdir(path)]
     same([path for path in files if "wherry-cri" not in path], [])
     assert os.path.islink(ENABLED)
