@@ -223,6 +223,27 @@ def host_ports_bandwidth_limits_and_dual_stack_work_with_the_real_plugins():
 
 
 @case
+def the_configuration_of_kindnet_works():
+    """The settings that kindnetd writes for a node with two podCIDRs (images/kindnetd/cmd/kindnetd/cni.go in kind)."""
+    ipam = {"type": "host-local", "dataDir": "/run/cni-ipam-state", "routes": [{"dst": "0.0.0.0/0"}, {"dst": "::/0"}],
+            "ranges": [[{"subnet": "203.0.113.0/24"}], [{"subnet": "2001:db8:1::/64"}]]}
+    node.network({"type": "ptp", "ipMasq": False, "ipam": ipam, "mtu": 1450},
+                 {"type": "portmap", "capabilities": {"portMappings": True}}, version="0.3.1", name="kindnet")
+    server, client = node.pod(port_mappings=[{"container_port": 80, "host_port": 8080}]), node.pod()
+    network = node.pod_status(server).network
+    hosts = network.ip, f"[{network.additional_ips[0].ip}]", "203.0.113.1:8080"
+    node.launch(server, SERVER)
+    same([get(host) for host in hosts], [b"hello\n"] * 3)
+    same(node.output(client, "".join(f"wget -qO- http://{host}/; " for host in hosts) + "cat /sys/class/net/eth0/mtu").split(),
+         ["hello"] * 3 + ["1450"])
+    leases = "/run/cni-ipam-state/kindnet/[0-9]*"
+    same(len(glob.glob(leases)), 4)
+    clean()
+    same(glob.glob(leases), [])
+    assert "dport 8080" not in run("iptables-save")
+
+
+@case
 def a_failed_add_is_undone_and_a_failed_del_is_repeated():
     node.network(bridge(), {"type": "spy"})
     write(DIR + "/fail-ADD", "")
