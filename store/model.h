@@ -151,6 +151,12 @@ struct task_address {
     char *address6; /* "fd00::5"; "": its network has no IPv6 */
 } RECORD_AS(task_address, "address");
 
+/* The address that one of spec.names has for itself in one network. */
+struct name_address {
+    char *name;
+    struct task_address address;
+} RECORD(name_address);
+
 /* What a user's own action stores as a cause or rollout_message. A stored value that code compares,
  * also in released nodes: it must not be reworded. */
 #define CAUSE_MANUAL "by hand"
@@ -231,6 +237,9 @@ struct service {
     enum proof proof FIELD(.since = 11); /* of its revision */
     /* Its release had not started when a migration that it waited for was rolled back. */
     bool lacks_migration FIELD(.since = 11);
+    /* Each of spec.names that has ports has one in every network of @addresses. */
+    struct name_address *name_addresses FIELD(.since = 11);
+    size_t name_addresses_n;
 } RECORD(service);
 
 enum {

@@ -11,6 +11,7 @@
 #include "cli/service/sops_data_keys.h"
 #include "cli/service/suppress_repeated_warnings.h"
 #include "cli/text/table.h"
+#include "store/network/service_names.h"
 #include "store/spec/lifecycle.h"
 
 #include <fcntl.h>
@@ -216,6 +217,10 @@ static bool drop_level_11(struct deploy_request *request)
         struct spec *spec = &request->services[i].spec;
         any |= lifecycle_drop(spec) || spec->stops_first;
         spec->stops_first = false;
+        for (char *warning; (warning = service_names_drop_one(spec)); any = true) {
+            cli_warn("%s", warning);
+            free(warning);
+        }
     }
     return any;
 }

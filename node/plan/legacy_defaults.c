@@ -5,6 +5,7 @@
 #include "base/fs/fileset.h"
 #include "cluster/api/api.h"
 #include "store/level.h"
+#include "store/network/service_names.h"
 #include "store/spec/lifecycle.h"
 #include "store/storage/locate_task_data.h"
 #include "store/storage/per_replica_volumes.h"
@@ -52,6 +53,8 @@ static void drop_all(struct deploy_request *deploy, struct deploy_reply *reply)
                 "%s: the order of hooks and sidecars applies only once all nodes are upgraded",
                 str_or_empty(deploy->services[i].name));
         lifecycle_drop(spec);
+        for (char *warning; (warning = service_names_drop_one(spec));)
+            LIST_ADD(reply->warnings) = warning;
     }
 }
 

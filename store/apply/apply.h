@@ -218,6 +218,9 @@ void networks_delete_of_stack(struct apply *apply, int64_t stack_id);
  * when that changed something. */
 int service_settle_addresses(struct apply *apply, struct service *service, struct err *err);
 
+/* The same for only the addresses of its names (service.name_addresses). */
+int service_settle_name_addresses(struct apply *apply, struct service *service, struct err *err);
+
 /* Claim the addresses that @service asks for by number, where they are free, so that no other
  * service is given them. service_settle_addresses() must follow, and says what is wrong. */
 void service_claim_addresses(struct apply *apply, const struct service *service);

@@ -43,6 +43,28 @@ bool service_ports_translate(const struct spec *spec)
     return false;
 }
 
+const struct service_name *service_name_with_ports(const struct spec *spec, const char *name)
+{
+    for (size_t i = 0; i < spec->names_n; i++)
+        if (spec->names[i].ports_n > 0 && (!name || str_equal(spec->names[i].name, name)))
+            return &spec->names[i];
+    return NULL;
+}
+
+char *service_names_drop_one(struct spec *spec)
+{
+    const struct service_name *found = service_name_with_ports(spec, NULL);
+    if (!found)
+        return NULL;
+    const size_t at = (size_t)(found - spec->names);
+    char *warning = str_printf("the name %.200s is left out: its own ports require version 0.11 on "
+                               "all nodes",
+                               str_or_empty(found->name));
+    record_release(&service_name_type, &spec->names[at]);
+    memmove(&spec->names[at], &spec->names[at + 1], (--spec->names_n - at) * sizeof(*spec->names));
+    return warning;
+}
+
 /* Why a service with @spec has no address of its own, or NULL. */
 static const char *without_address(const struct spec *spec)
 {
@@ -55,29 +77,39 @@ static const char *without_address(const struct spec *spec)
     return NULL;
 }
 
-static int check_ports(const struct spec *spec, struct err *err)
+int service_ports_validate(const char *key, const struct service_port *ports, size_t n,
+                           struct err *err)
 {
-    for (size_t i = 0; i < spec->service_ports_n; i++) {
-        const struct service_port *p = &spec->service_ports[i];
+    if (n > SERVICE_PORTS_MAX)
+        return err_set(err, ERR_TOOBIG, "too many %s (limit %d)", key, SERVICE_PORTS_MAX);
+    for (const struct service_port *p = ports; n > 0 && p < ports + n; p++) {
         const char *name = str_or_empty(p->name);
         if (p->port < 1 || p->port > UINT16_MAX || p->target < 1 || p->target > UINT16_MAX)
-            return err_set(err, ERR_INVALID, "service-ports: ports must be from 1 to 65535");
+            return err_set(err, ERR_INVALID, "%s: ports must be from 1 to 65535", key);
         if (*name && (!service_name_is_valid(name) || strchr(name, '.')))
             return err_set(err, ERR_INVALID,
-                           "service-ports: invalid name '%.64s': use lower-case letters, digits "
-                           "and '-'",
+                           "%s: invalid name '%.64s': use lower-case letters, digits and '-'", key,
                            name);
-        for (const struct service_port *q = spec->service_ports; q < p; q++)
+        for (const struct service_port *q = ports; q < p; q++)
             if (q->port == p->port && q->protocol == p->protocol && q->target != p->target)
                 return err_set(err, ERR_INVALID,
-                               "service-ports: port %" PRId64 "/%s leads to both %" PRId64
-                               " and %" PRId64,
-                               p->port, protocol_names[p->protocol], q->target, p->target);
+                               "%s: port %" PRId64 "/%s leads to both %" PRId64 " and %" PRId64,
+                               key, p->port, protocol_names[p->protocol], q->target, p->target);
     }
-    if (service_ports_translate(spec) && without_address(spec))
+    return 0;
+}
+
+static int check_ports(const struct spec *spec, struct err *err)
+{
+    if (service_ports_validate("service-ports", spec->service_ports, spec->service_ports_n, err) <
+        0)
+        return err->code;
+    if ((service_ports_translate(spec) || service_name_with_ports(spec, NULL)) &&
+        without_address(spec))
         return err_set(err, ERR_INVALID,
-                       "service-ports: %s has no address (virtual IP), which is required to map a "
+                       "%s: %s has no address (virtual IP), which is required to map a "
                        "port to a different target",
+                       service_ports_translate(spec) ? "service-ports" : "names",
                        without_address(spec));
     return 0;
 }
@@ -103,6 +135,12 @@ static int check_names(const struct spec *spec, struct err *err)
         if (is_alias && name->answer != NAME_OF_SERVICE)
             return err_set(err, ERR_INVALID, "names: %.100s cannot have both 'cname' and 'answer'",
                            name->name);
+        if (name->ports_n > 0 && (is_alias || name->answer != NAME_OF_SERVICE))
+            return err_set(err, ERR_INVALID,
+                           "names: %.100s cannot have 'ports' together with 'cname' or 'answer'",
+                           name->name);
+        if (service_ports_validate("ports of a name", name->ports, name->ports_n, err) < 0)
+            return err->code;
         for (size_t k = 0; k < i; k++)
             if (str_equal(spec->names[k].name, name->name))
                 return err_set(err, ERR_INVALID, "names: %.100s is listed twice", name->name);
@@ -119,8 +157,12 @@ static int check_names(const struct spec *spec, struct err *err)
 
 int service_names_validate(const struct spec *spec, struct err *err)
 {
-    if (spec->service_ports_n > SERVICE_PORTS_MAX)
-        return err_set(err, ERR_TOOBIG, "too many service-ports (limit %d)", SERVICE_PORTS_MAX);
+    size_t addressed = 0;
+    for (size_t i = 0; i < spec->names_n; i++)
+        addressed += spec->names[i].ports_n > 0;
+    if (addressed > SERVICE_ADDRESSED_NAMES_MAX)
+        return err_set(err, ERR_TOOBIG, "too many names with ports (limit %d)",
+                       SERVICE_ADDRESSED_NAMES_MAX);
     if (spec->names_n > SERVICE_NAMES_MAX)
         return err_set(err, ERR_TOOBIG, "too many names (limit %d)", SERVICE_NAMES_MAX);
     if (spec->domains_n > SERVICE_DOMAINS_MAX)

@@ -15,17 +15,13 @@
 #include "base/record/key_value_pair.h"
 #include "base/record/record.h"
 #include "store/network/route_spec.h"
+#include "store/network/service_name_spec.h"
 #include "store/spec/auto_update.h"
 #include "store/spec/autoscale.h"
 #include "store/spec/lifecycle_spec.h"
 #include "store/spec/pod_spec.h"
 #include "store/spec/sleep_spec.h"
 #include "store/spec/stateful.h"
-
-enum protocol {
-    PROTOCOL_TCP,
-    PROTOCOL_UDP,
-} WORDS(protocol);
 
 enum port_mode {
     PORT_INGRESS, /* every node accepts connections and forwards them to a healthy task */
@@ -45,28 +41,6 @@ struct port_spec {
     int64_t pick_from FIELD(.since = 9);
     int64_t pick_to FIELD(.since = 9);
 } RECORD_AS(port_spec, "port");
-
-/* Connections to @port of the service's address go to @target of a task. */
-struct service_port {
-    char *name; /* "_NAME._tcp.SERVICE" has SRV records; may be "" */
-    enum protocol protocol;
-    int64_t port;
-    int64_t target;
-} RECORD(service_port);
-
-enum name_scope {
-    NAME_OF_SERVICE WORD("service"), /* the name resolves to the service's address */
-    NAME_OF_TASKS WORD("tasks"),     /* it resolves to the addresses of the healthy tasks */
-    /* It resolves to the addresses of all tasks, even unhealthy or unstarted ones. */
-    NAME_OF_ALL_TASKS WORD("all-tasks"),
-} WORDS(name_scope);
-
-/* Another DNS name of a service, in all its networks. */
-struct service_name {
-    char *name; /* in lower case */
-    enum name_scope answer;
-    char *cname; /* if not "", @name is an alias (CNAME) of this name */
-} RECORD(service_name);
 
 /* A network that the tasks are in. */
 struct attachment {

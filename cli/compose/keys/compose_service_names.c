@@ -41,9 +41,9 @@ static const struct compose_key port_keys[] = {
     {"protocol", IN(struct service_port, protocol, VALUE_CHOICE), .names = protocol_names},
 };
 
-void compose_read_service_ports(struct reader *r, const struct yaml *value, void *object)
+void compose_read_port_list(struct reader *r, const struct yaml *value, struct service_port **ports,
+                            size_t *n)
 {
-    struct spec *spec = spec_of(object);
     const struct yaml *item;
     for (size_t i = 0;
          (item = compose_item_of(value, i)) && compose_has_room(r, item, i, SERVICE_PORTS_MAX);
@@ -57,8 +57,14 @@ void compose_read_service_ports(struct reader *r, const struct yaml *value, void
             compose_section(r, item, port_keys, ARRAY_SIZE(port_keys), &port);
         if (port.target == 0)
             port.target = port.port;
-        LIST_ADD(spec->service_ports) = port;
+        ARRAY_ADD(*ports, *n) = port;
     }
+}
+
+void compose_read_service_ports(struct reader *r, const struct yaml *value, void *object)
+{
+    struct spec *spec = spec_of(object);
+    compose_read_port_list(r, value, &spec->service_ports, &spec->service_ports_n);
 }
 
 /* --- names and domains --------------------------------------------------------------------- */
@@ -88,10 +94,17 @@ static void read_cname(struct reader *r, const struct yaml *value, void *object)
     ((struct service_name *)object)->cname = read_dns_name(r, value);
 }
 
+static void read_own_ports(struct reader *r, const struct yaml *value, void *object)
+{
+    struct service_name *name = object;
+    compose_read_port_list(r, value, &name->ports, &name->ports_n);
+}
+
 static const struct compose_key name_keys[] = {
     {"name", .read = read_name},
     {"answer", IN(struct service_name, answer, VALUE_CHOICE), .names = name_scope_names},
     {"cname", .read = read_cname},
+    {"ports", .read = read_own_ports},
 };
 
 void compose_read_service_names(struct reader *r, const struct yaml *value, void *object)

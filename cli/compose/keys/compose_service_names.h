@@ -14,6 +14,10 @@
  * The value is one entry or a list. */
 void compose_read_service_ports(struct reader *r, const struct yaml *value, void *object);
 
+/* Append the ports in @value, which has the form of service-ports, to the *@n in *@ports. */
+void compose_read_port_list(struct reader *r, const struct yaml *value, struct service_port **ports,
+                            size_t *n);
+
 /* Read x-wherry.names, the service's additional DNS names. The value is one entry or a list. */
 void compose_read_service_names(struct reader *r, const struct yaml *value, void *object);
 

@@ -222,7 +222,6 @@ void kube_publish_services(struct kube *k, const struct kube_services *services)
                 kube_no_effect_named(k, NULL, "annotations of Services");
         if (wanted && !service->has_selector)
             kube_warn(k, service->spec, "is not published, because it has no selector");
-        service->exposed |= wanted;
         for (size_t n = 0; wanted && n < service->ports_n; n++)
             publish_port(&p, service, &service->ports[n]);
     }

@@ -44,7 +44,6 @@ struct kube_service {
     enum kube_service_type type;
     bool headless;
     bool has_selector;
-    bool exposed; /* an ingress route or a published port leads to this Service */
     struct kube_service_port *ports;
     size_t ports_n;
     struct kube_pod **pods;
@@ -86,8 +85,7 @@ bool kube_pod_is_job(const struct kube_pod *pod);
 void kube_publish_services(struct kube *k, const struct kube_services *services);
 
 /* Give the Compose services the DNS names and ports of the Services that select them
- * (service_dns_names.c). This reads kube_service.exposed, so call it after routes and published
- * ports are translated. */
+ * (service_dns_names.c). */
 void kube_name_services(struct kube *k, const struct kube_services *services);
 
 /* Translate the Services that have no selector, using their Endpoints and EndpointSlices

@@ -6,7 +6,7 @@
 #define NODE_NAME_SERVER   "169.254.1.1"
 #define UNREADY_ANNOTATION "service.alpha.kubernetes.io/tolerate-unready-endpoints"
 
-/* A pod has one address for all its Services, so they must agree on where each port leads. */
+/* The Services of a pod share its address as long as they agree on where each port leads. */
 struct claim {
     const struct kube_pod *pod;
     const struct kube_service *service;
@@ -68,6 +68,14 @@ static const struct claim *find_conflict(const struct naming *n, const struct ku
     return NULL;
 }
 
+static void add_port(struct kube *k, struct yaml *list, const struct kube_service_port *port,
+                     int64_t target)
+{
+    kube_add_text(k, list, port->at,
+                  kube_printf(k, "%" PRId64 ":%" PRId64 "%s", port->port, target,
+                              str_equal(port->protocol, "udp") ? "/udp" : ""));
+}
+
 static void claim_ports(struct naming *n, const struct kube_service *service,
                         const struct kube_pod *pod)
 {
@@ -78,9 +86,7 @@ static void claim_ports(struct naming *n, const struct kube_service *service,
             continue;
         LIST_ADD(n->claims) = (struct claim){pod, service, port->protocol, port->port, target};
         if (target != port->port)
-            kube_add_text(n->k, list_of(n->k, pod, "service-ports"), port->at,
-                          kube_printf(n->k, "%" PRId64 ":%" PRId64 "%s", port->port, target,
-                                      str_equal(port->protocol, "udp") ? "/udp" : ""));
+            add_port(n->k, list_of(n->k, pod, "service-ports"), port, target);
     }
 }
 
@@ -137,32 +143,33 @@ static void add_name(struct kube *k, const struct kube_service *service, const s
     kube_put_text(k, item, "answer", NULL, answer);
 }
 
-/* False if the name would lead to a wrong port, which is reported. */
-static bool may_translate(struct naming *n, const struct kube_service *service,
+static void add_name_with_address(struct kube *k, const struct kube_service *service,
+                                  const struct kube_pod *pod)
+{
+    struct yaml *item = kube_add_map(k, list_of(k, pod, "names"), service->object->root);
+    kube_put_text(k, item, "name", NULL, full_name(k, service));
+    for (size_t i = 0; i < service->ports_n; i++) {
+        const int64_t target = kube_service_target(&service->ports[i], pod);
+        if (target)
+            add_port(k, kube_put_list(k, item, "ports", NULL), &service->ports[i], target);
+    }
+}
+
+/* Let the pod's address translate the ports of @service, of which @port is the first that needs it.
+ * False if another Service has one of them, so that this one needs an address of its own. */
+static bool share_address(struct naming *n, const struct kube_service *service,
                           const struct kube_pod *pod, const struct kube_service_port *port)
 {
-    const struct claim *other = find_conflict(n, service, pod);
-    if (pod->host_network || kube_pod_is_job(pod)) {
+    if (pod->host_network || kube_pod_is_job(pod))
         kube_warn(n->k, port->at,
                   "is not forwarded to its targetPort, which Wherry cannot do for %s: clients that "
-                  "use the Service's name "
-                  "must connect to "
-                  "port %" PRId64,
+                  "use the Service's name must connect to port %" PRId64,
                   pod->host_network ? "hostNetwork" : "a job", kube_service_target(port, pod));
-        return true;
-    }
-    if (!other) {
+    else if (find_conflict(n, service, pod))
+        return false;
+    else
         claim_ports(n, service, pod);
-        return true;
-    }
-    (service->exposed ? kube_warn
-                      : kube_error)(n->k, port->at,
-                                    "Service %s leads port %" PRId64
-                                    " to another port of %s, which has one address for both; %s",
-                                    other->service->object->name, other->port, pod->name,
-                                    service->exposed ? "this Service gets no name in the cluster"
-                                                     : "give one of them another port");
-    return false;
+    return true;
 }
 
 static void name_pod(struct naming *n, const struct kube_service *service,
@@ -171,11 +178,12 @@ static void name_pod(struct naming *n, const struct kube_service *service,
     struct kube *k = n->k;
     const struct kube_service_port *port = translated_port(service, pod);
     const char *tasks = unready ? "all-tasks" : "tasks", *name = full_name(k, service);
-    if (port && !may_translate(n, service, pod, port))
-        return;
     /* Without ports to translate, the tasks' own addresses serve as well as the service's. */
     const bool direct = service->headless || (!port && (unready || find_conflict(n, service, pod)));
-    add_name(k, service, pod, name, direct ? tasks : NULL);
+    if (port && !share_address(n, service, pod, port))
+        add_name_with_address(k, service, pod);
+    else
+        add_name(k, service, pod, name, direct ? tasks : NULL);
     if (service->headless)
         name_ports(n, service, pod);
     else if (unready && !direct)

@@ -214,7 +214,6 @@ void kube_sites_add(struct kube_sites *sites, struct kube_route route,
     double all = 0;
     if (!port)
         return;
-    service->exposed = true;
     apply_service(service, port, &route);
     for (int pass = 0; pass < 2; pass++)
         for (size_t i = 0; i < service->pods_n; i++) {

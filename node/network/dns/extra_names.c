@@ -148,15 +148,19 @@ static void add_item(const struct lookup *l, const struct name_item *item)
 
 /* Add @item, for SRV once for each port. Replicas also use SRV only to list each other, so a
  * service without ports answers with port 0. */
-static void add_with_ports(const struct lookup *l, const struct named_service *s,
+static void add_with_ports(const struct lookup *l, const struct extra_name *entry,
                            struct name_item item, bool of_task)
 {
-    if (l->question != EXTRA_PORTS || (s->extras.ports_n == 0 && !l->port)) {
+    const struct service_extras *extras = &l->names->services[entry->service].extras;
+    const bool has_own = entry->name->ports_n > 0;
+    const struct service_port *ports = has_own ? entry->name->ports : extras->ports;
+    const size_t ports_n = has_own ? entry->name->ports_n : extras->ports_n;
+    if (l->question != EXTRA_PORTS || (ports_n == 0 && !l->port)) {
         add_item(l, &item);
         return;
     }
-    for (size_t i = 0; i < s->extras.ports_n; i++) {
-        const struct service_port *p = &s->extras.ports[i];
+    for (size_t i = 0; i < ports_n; i++) {
+        const struct service_port *p = &ports[i];
         const char *name = str_or_empty(p->name);
         item.port = (uint16_t)(of_task ? p->target : p->port);
         if (!l->port || (p->protocol == l->protocol && strlen(name) == l->port_len &&
@@ -184,7 +188,7 @@ static void add_task(const struct lookup *l, const struct extra_name *entry,
     else
         snprintf(item.target, sizeof(item.target), "%s.node", node->name);
     str_fill(item.node, sizeof(item.node), node->name);
-    add_with_ports(l, s, item, true);
+    add_with_ports(l, entry, item, true);
 }
 
 /* Tasks of silent nodes are an answer only if there is no other. A replica always finds itself. */
@@ -211,17 +215,32 @@ static bool is_serving(const struct names *names, const struct named_service *s)
     return false;
 }
 
+/* The address of @name, one of the names of @s, in the network @network_id; or NULL. */
+static const struct named_address *address_of(const struct named_service *s,
+                                              const struct service_name *name, int64_t network_id)
+{
+    for (size_t i = 0; i < s->addresses_n && name->ports_n == 0; i++)
+        if (s->addresses[i].network_id == network_id)
+            return &s->addresses[i];
+    for (size_t i = 0; i < s->own_addresses_n; i++)
+        if (s->own_addresses[i].name == name &&
+            s->own_addresses[i].address.network_id == network_id)
+            return &s->own_addresses[i].address;
+    return NULL;
+}
+
 static void add_entry(const struct lookup *l, const struct extra_name *entry)
 {
     const struct named_service *s = &l->names->services[entry->service];
     const struct named_address *a = names_shared_address(l->asker, s->addresses, s->addresses_n);
+    a = a ? address_of(s, entry->name, a->network_id) : NULL;
     if (!a || entry->name->answer != NAME_OF_SERVICE || l->question == EXTRA_TASKS) {
         add_tasks(l, entry, 0);
         return;
     }
     struct name_item item = {.address = a->address, .address6 = a->address6};
     str_fill(item.target, sizeof(item.target), entry->name->name);
-    add_with_ports(l, s, item, false);
+    add_with_ports(l, entry, item, false);
 }
 
 /* Of services that share the name, those without a healthy task count only if all are so. */

@@ -66,6 +66,7 @@ static void forget(struct names *names)
         free(names->services[i].hostname);
         free(names->services[i].container);
         free(names->services[i].addresses);
+        free(names->services[i].own_addresses);
         service_extras_release(&names->services[i].extras);
         record_free_list(&port_spec_type, names->services[i].ports, names->services[i].ports_n);
         record_free_list(&pair_type, names->services[i].links, names->services[i].links_n);
@@ -235,6 +236,19 @@ static void settle_aliases(struct names *names, struct alias_of *list, size_t n)
         qsort(names->aliases, n, sizeof(*names->aliases), compare_aliases);
 }
 
+/* Call this while @row still has its names. They keep their place in memory when they move. */
+static void take_own_addresses(const struct service *row, struct named_service *s)
+{
+    for (size_t i = 0; i < row->name_addresses_n; i++) {
+        const struct name_address *own = &row->name_addresses[i];
+        const struct service_name *name = service_name_with_ports(&row->spec, own->name);
+        size_t n;
+        cleanup_free struct named_address *address = take_addresses(&own->address, 1, &n);
+        if (name && n == 1)
+            LIST_ADD(s->own_addresses) = (struct named_own_address){name, *address};
+    }
+}
+
 static void read_services(struct names *names)
 {
     struct service *rows;
@@ -259,6 +273,7 @@ static void read_services(struct names *names)
         s->image_check = rows[i].spec.health.image_check == IMAGE_CHECK_ON;
         s->prefer_site = rows[i].spec.prefer_site;
         const bool translates = service_ports_translate(&rows[i].spec);
+        take_own_addresses(&rows[i], s);
         service_extras_init(&s->extras, names->store, &rows[i]);
         s->hostname = steal(&rows[i].spec.hostname);
         s->container = spec_is_standalone(&rows[i].spec) ? lower(rows[i].spec.solo.name) : NULL;
@@ -356,14 +371,17 @@ static void read_owners(struct names *names)
     for (size_t i = 0; i < names->tasks_n; i++)
         n += names->tasks[i].addresses_n;
     for (size_t i = 0; i < names->services_n; i++)
-        n += names->services[i].addresses_n;
+        n += names->services[i].addresses_n + names->services[i].own_addresses_n;
     names->owners = mem_alloc(2 * n, sizeof(*names->owners));
     for (size_t i = 0; i < names->tasks_n; i++)
         for (size_t k = 0; k < names->tasks[i].addresses_n; k++)
             add_owner(names, &names->tasks[i].addresses[k], i, SIZE_MAX);
-    for (size_t i = 0; i < names->services_n; i++)
+    for (size_t i = 0; i < names->services_n; i++) {
         for (size_t k = 0; k < names->services[i].addresses_n; k++)
             add_owner(names, &names->services[i].addresses[k], SIZE_MAX, i);
+        for (size_t k = 0; k < names->services[i].own_addresses_n; k++)
+            add_owner(names, &names->services[i].own_addresses[k].address, SIZE_MAX, i);
+    }
     if (n)
         qsort(names->owners, names->owners_n, sizeof(*names->owners), compare_owners);
 }

@@ -15,6 +15,12 @@ struct named_address {
     struct in6_addr address6; /* "::": none */
 };
 
+/* The address of a name that has its own. */
+struct named_own_address {
+    const struct service_name *name; /* in the service's extras */
+    struct named_address address;
+};
+
 struct named_service {
     int64_t id;
     char *stack, *name;
@@ -24,6 +30,8 @@ struct named_service {
     bool prefer_site;
     struct named_address *addresses; /* that stand for its tasks */
     size_t addresses_n;
+    struct named_own_address *own_addresses;
+    size_t own_addresses_n;
     struct port_spec *ports;
     size_t ports_n;
     struct pair *links;

@@ -16,6 +16,7 @@
 #include "node/task/reconcile.h"
 #include "runtime/net/listeners.h"
 #include "store/network/network_gateway.h"
+#include "store/network/service_names.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/task/task_serving.h"
 
@@ -532,12 +533,13 @@ static void add_publish(struct netstate *net, const struct service *service,
 }
 
 /* Those that differ from their targets. The spec may list one under several names. */
-static void add_service_ports(const struct spec *spec, struct network_service *s)
+static void add_service_ports(const struct service_port *list, size_t list_n,
+                              struct network_service *s)
 {
     struct network_service_port *ports = NULL;
     size_t n = 0;
-    for (size_t i = 0; i < spec->service_ports_n; i++) {
-        const struct service_port *p = &spec->service_ports[i];
+    for (size_t i = 0; i < list_n; i++) {
+        const struct service_port *p = &list[i];
         const uint8_t protocol = p->protocol == PROTOCOL_UDP ? IPPROTO_UDP : IPPROTO_TCP;
         bool wanted = p->port != p->target;
         for (size_t k = 0; k < n && wanted; k++)
@@ -551,9 +553,11 @@ static void add_service_ports(const struct spec *spec, struct network_service *s
 }
 
 /* The address of a service in one network stands for its tasks' there. Many become healthy only
- * once they are reached: their check names the service, or they form a quorum with others. */
+ * once they are reached: their check names the service, or they form a quorum with others.
+ * @name is set if the address is that name's own. */
 static void add_service(struct netstate *net, const struct service *service,
-                        const struct task_address *address, bool six, const struct serving *serving)
+                        const struct service_name *name, const struct task_address *address,
+                        bool six, const struct serving *serving)
 {
     size_t n;
     cleanup_free const struct task **tasks = serving_of(serving, service, RANK_STARTING, &n);
@@ -563,7 +567,8 @@ static void add_service(struct netstate *net, const struct service *service,
         return;
     struct in6_addr *backends = mem_alloc(n, sizeof(*backends));
     s->backends = backends;
-    add_service_ports(&service->spec, s);
+    add_service_ports(name ? name->ports : service->spec.service_ports,
+                      name ? name->ports_n : service->spec.service_ports_n, s);
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k < tasks[i]->addresses_n; k++)
             if (tasks[i]->addresses[k].network_id == address->network_id &&
@@ -594,12 +599,20 @@ static void gather_service(void *arg, const void *row)
     const struct service *service = row;
     net->publishes = make_room(net->publishes, sizeof(*net->publishes),
                                net->state.publishes_n + service->spec.ports_n, &g->publishes_cap);
-    net->services = make_room(net->services, sizeof(*net->services),
-                              net->state.services_n + 2 * service->addresses_n, &g->services_cap);
+    net->services =
+        make_room(net->services, sizeof(*net->services),
+                  net->state.services_n + 2 * (service->addresses_n + service->name_addresses_n),
+                  &g->services_cap);
     for (size_t k = 0; k < service->spec.ports_n && !service->removed; k++)
         add_publish(net, service, &service->spec.ports[k], g->serving);
     for (size_t k = 0; k < 2 * service->addresses_n; k++)
-        add_service(net, service, &service->addresses[k / 2], k % 2, g->serving);
+        add_service(net, service, NULL, &service->addresses[k / 2], k % 2, g->serving);
+    for (size_t k = 0; k < 2 * service->name_addresses_n; k++) {
+        const struct name_address *own = &service->name_addresses[k / 2];
+        const struct service_name *name = service_name_with_ports(&service->spec, own->name);
+        if (name)
+            add_service(net, service, name, &own->address, k % 2, g->serving);
+    }
 }
 
 static void add_services(struct netstate *net, struct store *store, const struct serving *serving)

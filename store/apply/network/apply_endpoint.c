@@ -6,6 +6,7 @@
 #include "store/apply/network/address6.h"
 
 #include "base/base.h"
+#include "store/network/service_names.h"
 
 static bool wants_address(const struct service *service)
 {
@@ -157,6 +158,62 @@ void service_claim_addresses(struct apply *apply, const struct service *service)
     }
 }
 
+static const struct name_address *find_named(const struct service *service, const char *name,
+                                             int64_t network_id)
+{
+    for (size_t i = 0; i < service->name_addresses_n; i++)
+        if (service->name_addresses[i].address.network_id == network_id &&
+            str_equal(service->name_addresses[i].name, name))
+            return &service->name_addresses[i];
+    return NULL;
+}
+
+static int add_named(struct apply *apply, struct service *service, const char *name,
+                     int64_t network_id, struct err *err)
+{
+    cleanup_of(network) struct network network = {0};
+    char *address = NULL;
+    if (store_get(apply->store, TABLE_NETWORK, network_id, &network) < 0)
+        return 0;
+    if (address_take(apply->store, &network, service->id, &address, err) < 0)
+        return err->code;
+    service->name_addresses = mem_resize(service->name_addresses, service->name_addresses_n + 1,
+                                         sizeof(*service->name_addresses));
+    service->name_addresses[service->name_addresses_n++] =
+        (struct name_address){.name = str_copy(name),
+                              .address = {.network_id = network_id,
+                                          .address = address,
+                                          .address6 = address6_make(&network, address)}};
+    return 0;
+}
+
+int service_settle_name_addresses(struct apply *apply, struct service *service, struct err *err)
+{
+    const size_t had = service->name_addresses_n;
+    size_t kept = 0;
+    int rv = 0;
+    for (size_t i = 0; i < had; i++) {
+        struct name_address *a = &service->name_addresses[i];
+        if (service_name_with_ports(&service->spec, a->name) &&
+            find(service->addresses, service->addresses_n, a->address.network_id)) {
+            service->name_addresses[kept++] = *a;
+            continue;
+        }
+        addresses_return(apply->store, &a->address, 1, service->id);
+        record_release(&name_address_type, a);
+    }
+    service->name_addresses_n = kept;
+    for (size_t i = 0; i < service->spec.names_n; i++) {
+        const struct service_name *name = &service->spec.names[i];
+        for (size_t k = 0; name->ports_n > 0 && k < service->addresses_n && rv == 0; k++)
+            if (!find_named(service, name->name, service->addresses[k].network_id))
+                rv = add_named(apply, service, name->name, service->addresses[k].network_id, err);
+    }
+    if (rv == 0 && (kept != had || kept != service->name_addresses_n))
+        apply_put(apply, TABLE_SERVICE, service);
+    return rv;
+}
+
 int service_settle_addresses(struct apply *apply, struct service *service, struct err *err)
 {
     struct service to = {0}; /* only its addresses are used */
@@ -197,11 +254,13 @@ int service_settle_addresses(struct apply *apply, struct service *service, struc
     }
     record_free_list(&task_address_type, to.addresses, to.addresses_n);
     record_free_list(&task_address_type, to.reserved, to.reserved_n);
-    return rv;
+    return rv < 0 ? rv : service_settle_name_addresses(apply, service, err);
 }
 
 void service_drop_addresses(struct apply *apply, const struct service *service)
 {
     addresses_return(apply->store, service->addresses, service->addresses_n, service->id);
     addresses_return(apply->store, service->reserved, service->reserved_n, service->id);
+    for (size_t i = 0; i < service->name_addresses_n; i++)
+        addresses_return(apply->store, &service->name_addresses[i].address, 1, service->id);
 }

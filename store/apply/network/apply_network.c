@@ -186,9 +186,12 @@ static void readdress(struct apply *apply, const struct network *network)
     record_free_list(&task_type, tasks, n);
     snprintf(id, sizeof(id), "%" PRId64, network->id);
     rows_mentioning(apply->store, TABLE_SERVICE, MENTION_NETWORK_ID, id, &services, &n);
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
+        for (size_t k = 0; k < services[i].name_addresses_n; k++)
+            readdress_list(network, &services[i].name_addresses[k].address, 1);
         if (readdress_list(network, services[i].addresses, services[i].addresses_n))
             apply_put(apply, TABLE_SERVICE, &services[i]);
+    }
     record_free_list(&service_type, services, n);
 }
 

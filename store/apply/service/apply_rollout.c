@@ -102,6 +102,8 @@ static int roll_back(struct apply *apply, struct service *service, int64_t revis
     bool changed = service_revise(apply, service, &spec, cause);
     rv = service_claim_ports(apply, service, err);
     if (rv == 0)
+        rv = service_settle_name_addresses(apply, service, err);
+    if (rv == 0)
         rv = egress_check_services(apply->store, service, 1, err);
     if (rv == 0)
         rv = web_ports_check(apply, web_ports, err);

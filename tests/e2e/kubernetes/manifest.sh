@@ -27,6 +27,13 @@ spec:
   selector: {app: web}
   ports: [{port: 80, targetPort: http}]
 ---
+apiVersion: v1
+kind: Service
+metadata: {name: back, namespace: store}
+spec:
+  selector: {app: web}
+  ports: [{port: 80, targetPort: 9090}]
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: web, namespace: store}
@@ -59,7 +66,7 @@ spec:
           volumeMounts: [{name: page, mountPath: /www, readOnly: true}]
         - name: helper
           image: demo/busybox:1
-          command: [sh, -c, "echo sidecar >>/page/index.html; exec sleep 100000"]
+          command: [sh, -c, "echo sidecar >>/page/index.html; exec httpd -f -p 9090 -h /conf"]
           volumeMounts:
             - {name: page, mountPath: /page}
             - {name: settings, mountPath: /conf}
@@ -73,6 +80,7 @@ YAML
 
 in_sidecar() { w 1 exec shop.web_helper "$@"; }
 page_is_at() { [ "$(in_sidecar timeout 20 wget -qO - "http://$1/" | xargs)" = "first open-sesame sidecar" ]; }
+back_answers() { [ "$(in_sidecar timeout 20 wget -qO - http://back/color)" = red ]; }
 has_links() {
     [ "$(in_sidecar sh -c 'for f in /conf/color /conf/deep /conf/inner/password; do readlink $f; done' | xargs)" = "..data/color ..data/deep ..data/password" ] &&
         [ "$(in_sidecar cat /page/found /conf/color /conf/deep/size /conf/inner/password /part/size)" = open-sesameredlargeopen-sesamelarge ] &&
@@ -83,6 +91,7 @@ hides_the_secret() { w 1 inspect shop.web >"$LAB_RUN/inspected" && ! grep open-s
 test_case "it deploys from standard input" w 1 deploy -f - shop <"$manifests"
 test_case "the init containers ran in order, before the sidecar" wait_for 30 "the page" page_is_at 127.0.0.1:8080
 test_case "the Service's port leads to the target port" wait_for 30 "the page" page_is_at front.store.svc.cluster.local
+test_case "a second Service leads the same port elsewhere" wait_for 30 "the answer" back_answers
 test_case "new files belong to the fsGroup" [ "$(in_sidecar stat -c %u:%g /page/index.html)" = 1000:2000 ]
 test_case "the keys of ConfigMaps and Secrets are links, as below a kubelet" has_links
 test_case "the sidecar has the pod's hostname" [ "$(in_sidecar hostname | sed 's/-t[0-9]*$/-ID/')" = web-1-ID ]

@@ -36,6 +36,9 @@ static void a_service_is_a_name_and_translates_ports(void **state)
         {WEB("clusterIP: None, publishNotReadyAddresses: true"), "answer: all-tasks"},
         {WEB("ports: [{port: 80}]") TO_WEB("t", "ports: [{port: 80, targetPort: 81}]"),
          "- t.default.svc.cluster.local\n- name: s.default.svc.cluster.local\nanswer: tasks"},
+        {APP("web") TO_WEB("t", "ports: [{port: 80, targetPort: 81}, {port: 9}]"),
+         "- web.default.svc.cluster.local\n- name: t.default.svc.cluster.local\nports:\n"
+         "- \"80:81\"\n- \"9:9\""},
         {STATEFUL("1"), "- s.default.svc"},
         {WORKLOAD("web", "", "hostname: a, subdomain: s, ") TO_WEB("s", "clusterIP: None"),
          "name: a.s.default.svc.cluster.local"},
@@ -62,8 +65,6 @@ static void a_service_is_a_name_and_translates_ports(void **state)
          "must connect to port 81"},
     };
     static const struct kube_case refused[] = {
-        {APP("web") TO_WEB("t", "ports: [{port: 80, targetPort: 81}]"),
-         "Service web leads port 80 to another port"},
         {WEB("ports: [{port: 70000}]"), "m.yaml:10:"},
         {WEB("type: Other"), "must be ClusterIP"},
         {STATEFUL("3"), "one replica of a StatefulSet"},

@@ -213,6 +213,41 @@ static void a_lone_task_needs_its_service_address_for_translated_ports(void **st
     assert_true(leads_to(w, run(w, "app.web", 1), "web", "app.web"));
 }
 
+static void a_name_with_ports_has_an_address_of_its_own(void **state)
+{
+    struct world *w = *state;
+    struct service_port port = {.port = 80, .target = 9090};
+    struct service_name names[] = {db, {.name = "api.ns.svc.test", .ports = &port, .ports_n = 1}};
+    struct deploy_service web = service_of("web", names);
+    web.spec.names_n = 2;
+    deploy(w, "app", web);
+    const struct in_addr client = run(w, "app.client", 1);
+    assert_true(leads_to(w, client, "db", "app.web"));
+    assert_false(leads_to(w, client, "api", "app.web"));
+    assert_int_equal(found.n, 1);
+    const struct in_addr first = found.items[0].address;
+    assert_int_equal(ask(w, client, "api", true), 1);
+    assert_int_equal(found.items[0].port, 80);
+
+    web.spec.image = "j";
+    deploy(w, "app", web);
+    assert_int_equal(ask(w, client, "api", false), 1);
+    assert_int_equal(found.items[0].address.s_addr, first.s_addr);
+
+    web.spec.names_n = 1;
+    deploy(w, "app", web);
+    cleanup_of(service) struct service without = get_service(w, "app.web");
+    assert_int_equal(without.name_addresses_n, 0);
+
+    must(w, CHANGE_SERVICE_ROLLBACK,
+         &(struct change_service_rollback){.stack = "app",
+                                           .service = "web",
+                                           .expected_revision = without.revision,
+                                           .revision = 2});
+    assert_false(leads_to(w, client, "api", "app.web"));
+    assert_int_equal(found.n, 1);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, world_teardown)
@@ -223,6 +258,7 @@ int main(void)
         TEST(of_services_that_share_a_name_those_with_tasks_answer),
         TEST(names_of_tasks_and_replicas),
         TEST(a_name_can_stand_for_another),
+        TEST(a_name_with_ports_has_an_address_of_its_own),
         TEST(a_lone_task_needs_its_service_address_for_translated_ports),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

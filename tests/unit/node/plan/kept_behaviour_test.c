@@ -87,6 +87,23 @@ static void an_unchanged_chart_is_no_update(void **state)
     assert_int_equal(hook.revision, 2);
 }
 
+static void an_older_cluster_leaves_out_names_with_ports(void **state)
+{
+    struct world *w = *state;
+    struct service_name names[] = {
+        {.name = "a", .ports = &(struct service_port){.port = 80, .target = 81}, .ports_n = 1},
+        {.name = "b"}};
+    cleanup_of(deploy_spec) struct deploy_spec web = {0};
+    struct deploy_request request = {.name = "app", .services = &web, .services_n = 1};
+    cleanup_of(deploy_reply) struct deploy_reply reply = {0};
+    record_copy(&spec_type, &(struct spec){.names = names, .names_n = 2}, &web.spec);
+    init_three(w);
+    kept_behaviour_apply(w->store, &request, &reply);
+    assert_int_equal(web.spec.names_n, 1);
+    assert_string_equal(web.spec.names[0].name, "b");
+    assert_int_equal(reply.warnings_n, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
@@ -95,6 +112,7 @@ int main(void)
         TEST(data_in_the_volume_of_an_image_is_kept_until_it_is_renewed),
         TEST(a_service_whose_only_data_is_in_the_volume_of_its_image_keeps_its_names),
         TEST(an_unchanged_chart_is_no_update),
+        TEST(an_older_cluster_leaves_out_names_with_ports),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -161,7 +161,7 @@ static const struct {
     {"sleep_spec", "after_ms mode ignored"},
     {"sleep_port", "port"},
     {"service_port", "name protocol port target"},
-    {"service_name", "name answer cname"},         /* dns_egress.c judges a cname by its target */
+    {"service_name", "name answer cname ports"},   /* dns_egress.c judges a cname by its target */
     {"backup_spec", "schedule dump restore stop"}, /* commands run as with exec */
     {"options", "group_add domainname extra_hosts dns dns_search dns_opt tmpfs shm_bytes cap_drop "
                 "no_new_privileges sysctls ulimits init stdin_open tty userns "
