@@ -117,6 +117,19 @@ int route_user_validate(const char *line, struct err *err)
     return 0;
 }
 
+int route_removed_header_validate(const char *name, struct err *err)
+{
+    /* Without one of these, the task would see another request than the ingress did. */
+    static const char *const framing[] = {"Host", "Content-Length", "Transfer-Encoding"};
+    if (!*name || !consists_of(name, LETTERS "-_", WORD_MAX))
+        return err_set(err, ERR_INVALID,
+                       "invalid header name '%.64s': use letters, digits, '-' and '_'", name);
+    for (size_t i = 0; i < ARRAY_SIZE(framing); i++)
+        if (strcasecmp(name, framing[i]) == 0)
+            return err_set(err, ERR_INVALID, "the header %s cannot be removed", framing[i]);
+    return 0;
+}
+
 static int check_rules(const struct route_rules *rules, struct err *err)
 {
     if (!consists_of(rules->sticky, LETTERS "-._", WORD_MAX))
@@ -135,6 +148,11 @@ static int check_rules(const struct route_rules *rules, struct err *err)
         return err_set(err, ERR_INVALID, "too many users (limit %d)", ROUTE_LIST_MAX);
     for (size_t i = 0; i < rules->users_n; i++)
         if (route_user_validate(str_or_empty(rules->users[i]), err) < 0)
+            return err->code;
+    if (rules->remove_headers_n > ROUTE_LIST_MAX)
+        return err_set(err, ERR_INVALID, "too many headers to remove (limit %d)", ROUTE_LIST_MAX);
+    for (size_t i = 0; i < rules->remove_headers_n; i++)
+        if (route_removed_header_validate(str_or_empty(rules->remove_headers[i]), err) < 0)
             return err->code;
     return route_ranges_validate(rules->allow, rules->allow_n, err);
 }

@@ -16,7 +16,7 @@ struct store;
 
 enum {
     ROUTES_MAX = 256,         /* routes of one service */
-    ROUTE_LIST_MAX = 256,     /* entries in a list of address ranges or of users */
+    ROUTE_LIST_MAX = 256,     /* entries in a list of address ranges, users or headers */
     ROUTE_PATH_MAX = 200,     /* bytes */
     ROUTE_MESSAGE_MAX = 500,  /* bytes of the message that a paused site shows */
     ROUTE_PAGE_MAX = 14000,   /* bytes of a maintenance page, which must fit one HAProxy buffer */
@@ -35,6 +35,9 @@ int route_path_validate(const char *path, struct err *err);
 
 /* Validate a list of IP addresses and CIDR ranges. Fails with ERR_INVALID. */
 int route_ranges_validate(char *const *ranges, size_t n, struct err *err);
+
+/* Validate @name as an entry of route_rules.remove_headers. Fails with ERR_INVALID. */
+int route_removed_header_validate(const char *name, struct err *err);
 
 /* Validate one line "USER:HASH". Fails with ERR_INVALID. The message never quotes the hash. */
 int route_user_validate(const char *line, struct err *err);

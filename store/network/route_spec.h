@@ -65,6 +65,8 @@ struct route_rules {
     bool strip_auth FIELD(.since = 10); /* the task gets no Authorization header */
     bool add_slash FIELD(.since = 10);  /* the route's own path redirects to PATH/ */
     struct forward_auth forward_auth FIELD(.since = 10);
+    char **remove_headers FIELD(.since = 11); /* the task does not get these request headers */
+    size_t remove_headers_n;
 } RECORD(route_rules);
 
 struct route_spec {

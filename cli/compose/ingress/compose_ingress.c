@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "cli/compose/ingress/compose_forward_auth.h"
 #include "cli/compose/ingress/traefik.h"
+#include "cli/compose/keys/compose_container.h"
 #include "cli/compose/keys/compose_egress.h"
 #include "store/network/route.h"
 
@@ -120,6 +121,21 @@ const struct yaml *compose_item_of(const struct yaml *value, size_t i)
     return i == 0 ? value : NULL;
 }
 
+static void read_remove_headers(struct reader *r, const struct yaml *value, void *object)
+{
+    struct route_rules *rules = &((struct route_spec *)object)->rules;
+    const struct yaml *item;
+    for (size_t i = 0;
+         (item = compose_item_of(value, i)) && compose_has_room(r, item, i, ROUTE_LIST_MAX); i++) {
+        cleanup_free char *name = compose_text(r, item);
+        struct err err;
+        if (name && route_removed_header_validate(name, &err) < 0)
+            compose_error(r, item, "%s", err.msg);
+        else if (name)
+            compose_strings_add(&rules->remove_headers, &rules->remove_headers_n, steal(&name));
+    }
+}
+
 static void read_allow(struct reader *r, const struct yaml *value, void *object)
 {
     struct route_rules *rules = &((struct route_spec *)object)->rules;
@@ -198,6 +214,7 @@ static const struct compose_key route_keys[] = {
     {"compress", IN_ROUTE(rules.compress, VALUE_BOOL)},
     {"auth", IN_ROUTE(rules.auth, VALUE_TEXT)},
     {"strip-auth", IN_ROUTE(rules.strip_auth, VALUE_BOOL)},
+    {"remove-headers", .read = read_remove_headers},
     {"forward-auth", .state = KEY_NOTED}, /* read_long, which refuses an empty one */
     {"allow", .read = read_allow},
     {"timeout", IN_ROUTE(rules.timeout_ms, VALUE_DURATION)},

@@ -94,6 +94,21 @@ static void read_redirect(struct kube *k, const struct yaml *redirect, struct ku
         kube_error(k, redirect, "only a redirect to https is supported");
 }
 
+static void read_header_modifier(struct kube *k, const struct yaml *modifier,
+                                 struct kube_route *route)
+{
+    const struct yaml *names = kube_short_list(k, modifier, "remove");
+    for (size_t i = 0; i < kube_count(names); i++)
+        kube_words_add(k, &route->remove_headers, kube_required(k, names->items[i], ""));
+    for (size_t i = 0; i < modifier->n; i++) {
+        const struct yaml_pair *pair = &modifier->pairs[i];
+        if (kube_matches(pair->key->text, "set add") && !kube_is_empty(pair->value))
+            kube_warn(k, pair->value, "is ignored: request headers can only be removed");
+        else if (!str_equal(pair->key->text, "remove") && !kube_is_empty(pair->value))
+            kube_warn(k, pair->value, "is not supported, and is ignored");
+    }
+}
+
 static void read_filter(struct kube_sites *sites, const struct yaml *filter,
                         struct kube_route *route)
 {
@@ -108,6 +123,9 @@ static void read_filter(struct kube_sites *sites, const struct yaml *filter,
     else if (str_equal(kube_text(k, filter, "extensionRef.kind"), "Middleware"))
         kube_apply_middleware(sites, filter, route->object->namespace,
                               kube_required(k, filter, "extensionRef.name"), route);
+    else if (kube_map(k, filter, "requestHeaderModifier") &&
+             kube_matches(type, "RequestHeaderModifier"))
+        read_header_modifier(k, kube_map(k, filter, "requestHeaderModifier"), route);
     else if (kube_matches(type, "*HeaderModifier RequestMirror CORS") &&
              kube_is_empty(kube_get(k, filter, "requestHeaderModifier.remove")))
         kube_warn(k, filter, "%.64s is not supported, and is ignored", type);

@@ -311,6 +311,9 @@ static void put_options(struct kube *k, const struct kube_route *route, struct y
     for (size_t i = 0; i < ARRAY_SIZE(switches); i++)
         if (switches[i].on)
             kube_put_bool(k, map, switches[i].key, NULL, true);
+    for (size_t i = 0; i < route->remove_headers.n; i++)
+        kube_add_unique(k, kube_put_list(k, map, "remove-headers", NULL), NULL,
+                        route->remove_headers.items[i]);
     if (!str_equal(route->protocol, "http"))
         kube_put_text(k, map, "protocol", NULL, route->protocol);
     kube_put_text(k, map, "redirect-from", NULL, route->redirect_from);

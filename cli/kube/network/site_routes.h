@@ -57,9 +57,10 @@ struct kube_route {
     /* Whether to remove @path from requests, to remove their Authorization header, and to compress
      * responses. */
     bool strip, strip_auth, compress;
-    struct kube_words prefixes; /* prefixes to strip; @strip is set if @path is among them */
-    const char *protocol;       /* spoken to the backend; NULL: the Service's port decides */
-    bool by_port_name;          /* as in Traefik, port 443 and names such as "https" mean https */
+    struct kube_words remove_headers; /* of requests */
+    struct kube_words prefixes;       /* prefixes to strip; @strip is set if @path is among them */
+    const char *protocol;             /* spoken to the backend; NULL: the Service's port decides */
+    bool by_port_name; /* as in Traefik, port 443 and names such as "https" mean https */
     /* @sticky is the name of the session cookie, or "true". @hsts is the HSTS setting. Both may be
      * NULL. */
     const char *sticky, *hsts;

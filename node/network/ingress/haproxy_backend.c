@@ -131,6 +131,8 @@ static void put_handling(const struct route_spec *spec, struct buf *out)
     const char *path = str_or_empty(spec->path);
     if (rules->strip_auth)
         buf_puts(out, "    http-request del-header authorization\n");
+    for (size_t i = 0; i < rules->remove_headers_n; i++)
+        buf_printf(out, "    http-request del-header %s\n", rules->remove_headers[i]);
     if (rules->add_slash && *path)
         buf_printf(out,
                    "    acl bare path -m len %zu\n"

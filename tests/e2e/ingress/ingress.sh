@@ -70,6 +70,7 @@ services:
         - canary.test
         - {host: shop.test, path: /admin, auth: users}
         - {host: shop.test, path: /staff, auth: users, strip-auth: true, strip: true, add-slash: true}
+        - {host: shop.test, path: /bare, remove-headers: [authorization, X-Forwarded-For]}
         - {host: shop.test, path: /office, allow: 192.0.2.0/24}
         - {host: shop.test, path: /small, max-body: 10, hsts: true, compress: true}
         - {host: shop.test, path: /rare, rate-limit: 2}
@@ -145,6 +146,7 @@ for user in ann:one "bob:a password of some length"; do
 done
 test_case "the task gets the password" answers "login=Basic " 1 https://shop.test/admin -u ann:one
 test_case "with strip-auth the task gets no password" answers "uri=/ .* login= " 1 https://shop.test/staff/ -u ann:one
+test_case "remove-headers hides headers from the task" answers " for= by=https .* login= " 1 https://shop.test/bare -u ann:one
 test_case "add-slash redirects to the path with a slash" answers '^location: /staff/$' 1 https://shop.test/staff -u ann:one
 test_case "add-slash keeps the query" answers '^location: /staff/\?a=b$' 1 "https://shop.test/staff?a=b" -u ann:one
 test_case "guessing is slowed down" status_is 429 1 "https://shop.test/admin/[1-40]" -u ann:guess

@@ -230,9 +230,33 @@ static void traefik_routes(void **state)
     check_compose(gives, ARRAY_SIZE(gives));
 }
 
+#define MODIFIER(fields)                                                                           \
+    GATEWAY(BACKEND "filters: [{type: RequestHeaderModifier, requestHeaderModifier: {" fields "}}" \
+                    "]")
+
+static void a_route_removes_request_headers(void **state)
+{
+    (void)state;
+    static const struct kube_case gives[] = {
+        {MODIFIER("remove: [Accept-Encoding, X-A]"), "remove-headers:\n- Accept-Encoding\n- X-A"},
+    };
+    static const struct kube_case warns[] = {
+        {MODIFIER("remove: [X-A], set: [{name: a, value: b}]"), "can only be removed"},
+    };
+    static const struct kube_case refused[] = {
+        {MODIFIER("remove: [content-length]"), "Content-Length cannot be removed"},
+        {MODIFIER("remove: ['a if TRUE']"), "invalid header name"},
+    };
+    check_compose(gives, ARRAY_SIZE(gives));
+    check_quiet(gives, ARRAY_SIZE(gives));
+    check_warning(warns, ARRAY_SIZE(warns));
+    check_error(refused, ARRAY_SIZE(refused));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_route_removes_request_headers),
         cmocka_unit_test(hosts_paths_and_backends),
         cmocka_unit_test(certificates),
         cmocka_unit_test(what_protects_a_site_is_translated),

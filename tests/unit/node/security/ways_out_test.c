@@ -183,7 +183,7 @@ static const struct {
     {"attachment", "network aliases full address address6 mac"},
     {"route", "path exact redirect port protocol proxy_protocol weight tls rules"},
     {"route_rules", "strip allow_http compress sticky hsts users allow timeout_ms max_body_bytes "
-                    "rate_limit strip_auth add_slash"},
+                    "rate_limit strip_auth add_slash remove_headers"},
     {"forward_auth", "port path callback headers exempt"},
     {"healthcheck",
      "test interval_ms timeout_ms retries start_period_ms start_interval_ms probe "
