@@ -200,6 +200,13 @@ int routes_validate(const struct spec *spec, const char *object, struct err *err
     return 0;
 }
 
+bool route_restricts_access(const struct route_spec *route)
+{
+    const struct route_rules *rules = &route->rules;
+    return rules->allow_n > 0 || rules->users_n > 0 || *str_or_empty(rules->auth) ||
+           forward_auth_is_on(route);
+}
+
 int route_compare(const struct route_spec *a, const struct route_spec *b)
 {
     int order = strcmp(str_or_empty(a->host), str_or_empty(b->host));

@@ -39,6 +39,9 @@ int route_ranges_validate(char *const *ranges, size_t n, struct err *err);
 /* Validate @name as an entry of route_rules.remove_headers. Fails with ERR_INVALID. */
 int route_removed_header_validate(const char *name, struct err *err);
 
+/* Return true if @route admits only some clients, by their address or after a sign-in. */
+bool route_restricts_access(const struct route_spec *route);
+
 /* Validate one line "USER:HASH". Fails with ERR_INVALID. The message never quotes the hash. */
 int route_user_validate(const char *line, struct err *err);
 

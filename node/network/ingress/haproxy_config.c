@@ -9,6 +9,7 @@
 #include "node/network/ingress/haproxy_error_response.h"
 #include "node/network/ingress/haproxy_forward_auth.h"
 #include "node/network/ingress/haproxy_retry_relay.h"
+#include "store/network/route.h"
 
 #include <sys/param.h>
 
@@ -303,6 +304,14 @@ static char *target_of(const struct route *route, size_t number)
     return str_printf("r%zu|%s|%s", number, scheme, route->paused ? "paused" : "");
 }
 
+/* True if the exact @route also matches its path with a '/' at the end. Many applications treat the
+ * two alike, so the second must not get around a restriction. */
+static bool covers_slash(const struct route_spec *route)
+{
+    return !*str_or_empty(route->path) || route->rules.add_slash || route->rules.rate_limit > 0 ||
+           route_restricts_access(route);
+}
+
 /* A request is looked up as HOST PATH "/?", and the longest prefix wins. So "/api/" is not found
  * for /apis, and a key that ends with "/?" is found for one path only. */
 void haproxy_put_route(const struct route *route, size_t number, struct buf *out)
@@ -310,9 +319,11 @@ void haproxy_put_route(const struct route *route, size_t number, struct buf *out
     const char *host = route->spec->host, *path = str_or_empty(route->spec->path);
     cleanup_free char *target = target_of(route, number);
     if (route->spec->exact)
-        buf_printf(out, "%s%s/? %s\n%s%s//? %s\n", host, path, target, host, path, target);
+        buf_printf(out, "%s%s/? %s\n", host, path, target);
     else
         buf_printf(out, "%s%s/ %s\n", host, path, target);
+    if (route->spec->exact && covers_slash(route->spec))
+        buf_printf(out, "%s%s//? %s\n", host, path, target);
 }
 
 void haproxy_put_shortcut(const struct route *route, size_t number, bool secure, struct buf *out)

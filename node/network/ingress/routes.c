@@ -303,10 +303,8 @@ static size_t settle_host(struct route *first, size_t left)
     bool closed = false;
     size_t n = 0;
     for (; n < left && str_equal(first[n].spec->host, first->spec->host); n++) {
-        const struct route_rules *rules = &first[n].spec->rules;
         paused = paused ? paused : pause_of(&first[n]);
-        closed |= rules->allow_n > 0 || rules->users_n > 0 || *str_or_empty(rules->auth) ||
-                  forward_auth_is_on(first[n].spec);
+        closed |= route_restricts_access(first[n].spec);
     }
     for (size_t i = 0; i < n; i++) {
         first[i].paused = paused;

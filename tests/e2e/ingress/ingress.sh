@@ -86,6 +86,7 @@ services:
       ingress:
         - {host: shop.test, path: /api/v1, strip: true}
         - {host: shop.test, path: /one, exact: true}
+        - {host: shop.test, path: /shut, exact: true, allow: 192.0.2.0/24}
         - {host: canary.test, weight: 20}
         - http://own.apps.test/only
 secrets: {users: {file: users}, pem: {file: pem}}
@@ -127,6 +128,8 @@ test_case "the longest path wins, and is stripped" soon answers 'task=next uri=/
 test_case "a prefix ends at a slash" answers 'task=.*web.* uri=/api/v1x ' 1 https://shop.test/api/v1x
 test_case "an exact path matches" answers task=next 1 https://shop.test/one
 test_case "but nothing below it" answers 'task=.*web' 1 https://shop.test/one/two
+test_case "nor the path with a slash" answers 'task=.*web' 1 https://shop.test/one/
+test_case "unless that would get around an access rule" status_is 403 1 https://shop.test/shut/
 test_case "a wildcard covers one label" answers "by=http " 1 http://A.apps.test./
 test_case "and no more" status_is 404 1 http://a.b.apps.test/
 test_case "nor other paths of a declared host" status_is 404 1 http://own.apps.test/
