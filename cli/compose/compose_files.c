@@ -163,7 +163,7 @@ struct compose_file *compose_file_open(struct reader *r, const struct yaml *at, 
         directory ? str_copy(directory)
                   : str_printf("%.*s", (int)(strrchr(file->path, '/') - file->path), file->path);
     if (r->files_n == COMPOSE_FILES_MAX)
-        compose_error(r, at, "too many files (limit %d)", COMPOSE_FILES_MAX);
+        compose_limit_error(r, at, "too many files (limit %d)", COMPOSE_FILES_MAX);
     cleanup_buf struct buf text = BUF_INIT;
     if (r->files_n == COMPOSE_FILES_MAX || read_text(r, at, file->path, &text) < 0 ||
         parse(r, &text, file) < 0) {

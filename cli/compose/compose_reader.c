@@ -82,22 +82,39 @@ static const struct compose_file *file_at(const struct yaml *at)
     return at ? at->source : NULL;
 }
 
-void compose_error(struct reader *r, const struct yaml *at, const char *fmt, ...)
+__attribute__((format(printf, 3, 0))) static void add_error(struct reader *r, const struct yaml *at,
+                                                            const char *fmt, va_list args)
 {
     cleanup_buf struct buf b = BUF_INIT;
     int line = at ? at->line : 0, column = at ? at->column : 0;
     put_place(&b, file_at(at) ? file_at(at)->name : r->file, line, column);
     if (r->path_len > 0)
         buf_printf(&b, "%s: ", r->path);
-    va_list args;
-    va_start(args, fmt);
     buf_vprintf(&b, fmt, args);
-    va_end(args);
     const char *odd = at && at->text ? text_encoding_lookalike(at->text) : NULL;
     if (odd)
         buf_printf(&b, "; the value contains %s", odd);
     note_add(r->errs->items, &r->errs->n, &r->errs->more, r->errs->n < COMPOSE_ERRORS_MAX,
-             (struct compose_note){.line = line, .column = column}, &b);
+             (struct compose_note){.line = line, .column = column, .format = fmt}, &b);
+}
+
+void compose_error(struct reader *r, const struct yaml *at, const char *fmt, ...)
+{
+    va_list args;
+    va_start(args, fmt);
+    add_error(r, at, fmt, args);
+    va_end(args);
+}
+
+void compose_limit_error(struct reader *r, const struct yaml *at, const char *fmt, ...)
+{
+    for (size_t i = 0; i < r->errs->n; i++)
+        if (r->errs->items[i].format == fmt)
+            return;
+    va_list args;
+    va_start(args, fmt);
+    add_error(r, at, fmt, args);
+    va_end(args);
 }
 
 void compose_warn(struct reader *r, const struct yaml *at, const char *fmt, ...)

@@ -263,6 +263,11 @@ void compose_error(struct reader *r, const struct yaml *at, const char *fmt, ...
 void compose_warn(struct reader *r, const struct yaml *at, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* As compose_error() for an entry that exceeds a limit. Only the first error with this @fmt is
+ * reported, because each further entry of the list would repeat it. */
+void compose_limit_error(struct reader *r, const struct yaml *at, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+
 /* As compose_error for a place in another file, without the path. */
 void compose_error_at(struct compose_errors *errs, const char *file, int line, int column,
                       const char *fmt, ...) __attribute__((format(printf, 5, 6)));

@@ -11,6 +11,7 @@
 #include "cli/service/sops_data_keys.h"
 #include "cli/service/suppress_repeated_warnings.h"
 #include "cli/text/table.h"
+#include "cluster/rpc/client.h"
 #include "store/network/service_names.h"
 #include "store/spec/lifecycle.h"
 
@@ -225,9 +226,39 @@ static bool drop_level_11(struct deploy_request *request)
     return any;
 }
 
+/* The client would refuse such a request too, but cannot say what makes it so large. */
+static int check_size(const struct deploy_request *request, struct err *err)
+{
+    const struct content *largest = NULL;
+    size_t total = 0;
+    for (size_t i = 0; i < request->contents_n; i++) {
+        total += request->contents[i].data.len;
+        if (!largest || request->contents[i].data.len > largest->data.len)
+            largest = &request->contents[i];
+    }
+    if (!largest || total < CLIENT_BODY_MAX / 2)
+        return 0;
+    struct buf body = BUF_INIT;
+    record_encode(&deploy_request_type, request, &body);
+    const size_t len = body.len;
+    explicit_bzero(body.data, body.len);
+    buf_release(&body);
+    if (len <= CLIENT_BODY_MAX)
+        return 0;
+    return err_set(
+        err, ERR_TOOBIG,
+        "the configs and secrets are too large for one deploy (%zu KiB, limit 4 MiB with "
+        "the stack); put large ones such as %.64s (%zu KiB) in an image or a volume",
+        total >> 10, str_or_empty(largest->base), largest->data.len >> 10);
+}
+
 int project_call(struct cli *cli, const char *verb, const struct deploy_request *request,
                  void *ret_reply, struct err *err)
 {
+    struct deploy_request bare = *request;
+    bare.stored = (struct bytes){0};
+    if (check_size(&bare, err) < 0)
+        return err->code;
     int rv = cli_call(cli, verb, request, ret_reply, err);
     cleanup_of(deploy_request) struct deploy_request untold = {0};
     if (rv < 0 && err->reason == REASON_UNKNOWN_FIELD)
@@ -237,7 +268,7 @@ int project_call(struct cli *cli, const char *verb, const struct deploy_request 
         rv = cli_call(cli, verb, request, ret_reply, err);
     }
     /* The stored files only serve the web UI, and must not keep a deploy from working. */
-    struct deploy_request bare = *request;
+    bare = *request;
     bare.stored = (struct bytes){0};
     if (rv < 0 && request->stored.len > 0 &&
         (rv == ERR_TOOBIG || err->reason == REASON_UNKNOWN_FIELD)) {

@@ -177,7 +177,7 @@ int client_call_as(struct client *client, const struct client_request *request, 
 {
     cleanup_buf struct buf body = BUF_INIT;
     record_encode(request_type, what, &body);
-    if (body.len > WIRE_MESSAGE_MAX - 4096)
+    if (body.len > CLIENT_BODY_MAX)
         return err_set(err, ERR_TOOBIG, "the request is too large (limit 4 MiB)");
     struct call call = {
         .version = WIRE_VERSION,

@@ -15,6 +15,10 @@
 struct client;
 struct record_type;
 
+enum {
+    CLIENT_BODY_MAX = WIRE_MESSAGE_MAX - 4096, /* bytes of an encoded request */
+};
+
 /* Connect. @token may be NULL for a socket. ERR_UNAVAILABLE says what to do: "no daemon listens on
  * /run/wherry/wherry.sock; start one with 'wherry node', or name another with -H". */
 int client_open(const char *target, const char *token, struct client **ret_client, struct err *err);

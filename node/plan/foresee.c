@@ -10,12 +10,15 @@
 #include "store/storage/locate_task_data.h"
 #include "store/storage/path_writers.h"
 
+#include <sys/param.h>
+
 enum {
     CHANGE_ROOM = 64, /* what a batch needs besides its changes */
     ROUNDS_MAX = 20000,
     WORK_MAX = 4000000, /* tasks looked at, over all rounds: some seconds */
     ROUND_MS = 1000,    /* that pass in each */
     TASKS_MAX = 20000,  /* of clusters with more nothing is foreseen */
+    ITEMS_MAX = 60000,  /* of a plan: a list has at most RECORD_LIST_MAX, and others follow */
     BATCH_MAX = 1000,   /* changes in one */
 };
 
@@ -389,11 +392,25 @@ static void tell_waiting(const struct view *after, const char *stack, struct pla
     plan_release(&plan);
 }
 
+/* Drop the items that a reply has no room for. Those from @first on are about tasks. */
+static void shorten(struct plan_reply *reply, size_t first)
+{
+    const size_t all = reply->items_n, kept = MAX(first, (size_t)ITEMS_MAX);
+    if (all <= kept)
+        return;
+    while (reply->items_n > kept)
+        record_release(&plan_item_type, &reply->items[--reply->items_n]);
+    LIST_ADD(reply->warnings) =
+        str_printf("the plan lists only %zu of its %zu tasks (limit %d lines)", kept - first,
+                   all - first, ITEMS_MAX);
+}
+
 bool foresee_tasks(struct store *before, struct store *copy, const char *stack,
                    struct plan_reply *reply)
 {
     struct view old, new;
     struct run run = {.now_ms = store_time_ms(copy), .work_max = WORK_MAX};
+    const size_t first = reply->items_n;
     if (store_count(copy, TABLE_TASK) > TASKS_MAX)
         return false;
     bool rests = settle(copy, &run);
@@ -403,6 +420,7 @@ bool foresee_tasks(struct store *before, struct store *copy, const char *stack,
     tell_old(&old, &new, stack, reply);
     tell_new(&old, &new, stack, reply);
     tell_waiting(&new, stack, reply);
+    shorten(reply, first);
     if (stack && rests)
         placement_plan(before, copy, stack, reply);
     view_release(&old);

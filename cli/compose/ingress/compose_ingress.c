@@ -63,7 +63,7 @@ void compose_add_route(struct reader *r, const struct compose_draft *draft, cons
         return;
     }
     if (spec->routes_n == ROUTES_MAX) {
-        compose_error(r, at, "too many addresses for one service (limit %d)", ROUTES_MAX);
+        compose_limit_error(r, at, "too many addresses for one service (limit %d)", ROUTES_MAX);
         return;
     }
     if (route.certificate)

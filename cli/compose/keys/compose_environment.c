@@ -25,7 +25,7 @@ static void add_variable(struct reader *r, const struct yaml *at, struct compose
         return;
     }
     if (env->n == COMPOSE_ENVIRONMENT_MAX) {
-        compose_error(r, at, "too many variables (limit %d)", COMPOSE_ENVIRONMENT_MAX);
+        compose_limit_error(r, at, "too many variables (limit %d)", COMPOSE_ENVIRONMENT_MAX);
         return;
     }
     struct compose_scope scope = compose_scope_at(&(struct compose_place){r, at});
@@ -65,7 +65,7 @@ static void add_label(struct reader *r, const struct yaml *at, struct compose_en
         return;
     }
     if (env->n == COMPOSE_ENVIRONMENT_MAX) {
-        compose_error(r, at, "too many labels (limit %d)", COMPOSE_ENVIRONMENT_MAX);
+        compose_limit_error(r, at, "too many labels (limit %d)", COMPOSE_ENVIRONMENT_MAX);
         return;
     }
     const char *other = compose_env_get(env, name);
@@ -148,7 +148,7 @@ static void add_pair(struct reader *r, const struct yaml *at, struct compose_env
     if (!*name)
         compose_error(r, at, "the name must not be empty");
     else if (env->n == COMPOSE_ENVIRONMENT_MAX)
-        compose_error(r, at, "too many entries (limit %d)", COMPOSE_ENVIRONMENT_MAX);
+        compose_limit_error(r, at, "too many entries (limit %d)", COMPOSE_ENVIRONMENT_MAX);
     else
         compose_env_add(env, name, str_or_empty(value));
 }

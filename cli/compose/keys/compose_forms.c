@@ -34,7 +34,7 @@ bool compose_has_room(struct reader *r, const struct yaml *at, size_t n, size_t 
 {
     if (n < max)
         return true;
-    compose_error(r, at, "too many entries (limit %zu)", max);
+    compose_limit_error(r, at, "too many entries (limit %zu)", max);
     return false;
 }
 

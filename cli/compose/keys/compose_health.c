@@ -140,7 +140,7 @@ static void add_dependency(struct reader *r, struct compose_draft *draft, const 
         if (strcmp(spec->depends_on[i].service, depends->service) == 0)
             return;
     if (n == DEPENDS_MAX) {
-        compose_error(r, at, "too many dependencies (limit %d)", DEPENDS_MAX);
+        compose_limit_error(r, at, "too many dependencies (limit %d)", DEPENDS_MAX);
         return;
     }
     spec->depends_on = mem_resize(spec->depends_on, n + 1, sizeof(*spec->depends_on));

@@ -20,7 +20,7 @@ static struct attachment *attach(struct reader *r, struct compose_draft *draft, 
             return NULL;
         }
     if (spec->networks_n == COMPOSE_NETWORKS_MAX) {
-        compose_error(r, at, "too many networks (limit %d)", COMPOSE_NETWORKS_MAX);
+        compose_limit_error(r, at, "too many networks (limit %d)", COMPOSE_NETWORKS_MAX);
         return NULL;
     }
     struct attachment *attachment = &LIST_ADD(spec->networks);

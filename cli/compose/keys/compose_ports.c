@@ -137,15 +137,15 @@ static bool add_port(struct reader *r, struct compose_draft *draft, const struct
     bool clash;
     r->port_work += *seen ? r->ports_n : NEW_PORT_WORK;
     if (r->port_work > WORK_MAX) {
-        compose_error(r, at, "too many ports in one file; split it into several stacks");
+        compose_limit_error(r, at, "too many ports in one file; split it into several stacks");
         return false;
     }
     if (*seen && is_published(r, draft, at, &port, &clash))
         return !clash;
     if (spec->ports_n == COMPOSE_PORTS_MAX) {
-        compose_error(r, at,
-                      "too many ports (limit %d); use a smaller range, or 'network_mode: host'",
-                      COMPOSE_PORTS_MAX);
+        compose_limit_error(
+            r, at, "too many ports (limit %d); use a smaller range, or 'network_mode: host'",
+            COMPOSE_PORTS_MAX);
         return false;
     }
     *seen = port.published != 0;

@@ -122,7 +122,7 @@ static void read_step(struct reader *r, const struct yaml *node, struct compose_
         compose_error(r, node,
                       "a pre_start step cannot mount a tmpfs; use scratch: with 'memory: true'");
     if (spec->mounts_n + own->mounts_n > COMPOSE_MOUNTS_MAX)
-        compose_error(r, node, "too many mounts (limit %d per service)", COMPOSE_MOUNTS_MAX);
+        compose_limit_error(r, node, "too many mounts (limit %d per service)", COMPOSE_MOUNTS_MAX);
     add_step(spec, &s);
     add_mounts(spec, &s.service.spec);
     compose_env_release(&s.draft.environment);

@@ -64,7 +64,7 @@ static bool add_mount(struct reader *r, struct compose_draft *draft, struct moun
                     (--spec->mounts_n - i) * sizeof(*spec->mounts));
         }
     if (spec->mounts_n == COMPOSE_MOUNTS_MAX) {
-        compose_error(r, e->at, "too many mounts (limit %d)", COMPOSE_MOUNTS_MAX);
+        compose_limit_error(r, e->at, "too many mounts (limit %d)", COMPOSE_MOUNTS_MAX);
         return false;
     }
     LIST_ADD(spec->mounts) = (struct mount_spec){

@@ -110,6 +110,17 @@ YAML
 stays() { by_compose changeme && by_compose database && has "^changeme$" w 1 exec own.app cat /run/secrets/db.password; }
 test_case "'keep' in a Compose file keeps a value that does not look random" stays
 
+# --- more than one deploy can send
+large() {
+    local key
+    printf '%s\n' 'apiVersion: v1' 'kind: Pod' 'metadata: {name: app}' 'spec:' '  volumes: [{name: v, configMap: {name: c}}]' \
+        '  containers: [{name: app, image: "demo/busybox:1", volumeMounts: [{name: v, mountPath: /v}]}]' --- \
+        'apiVersion: v1' 'kind: ConfigMap' 'metadata: {name: c}' 'data:'
+    for key in $(seq 11); do printf '  k%d: "%0*d"\n' "$key" $(((400 + key) << 10)) 0; done
+}
+test_case "a deploy that is too large names the limit and the largest config" \
+    says "limit 4 MiB.* large_c.k11 " w 1 deploy -f - large < <(large)
+
 # --- a command that failed before the pipe
 cut_off() { render | sed '/templates\/web.yaml/,$d'; }
 from() { "$1" | w 1 deploy -f - "${@:2}"; }

@@ -481,6 +481,17 @@ static void files_and_chains_are_bounded(void **state)
     assert_int_equal(compose_load(&options, &project, &errors), ERR_INVALID);
     assert_non_null(
         strstr(errors.items[0].text, "c.yaml:258:5: include: too many files (limit 256)"));
+    assert_int_equal(errors.n + errors.more, 1);
+    compose_errors_release(&errors);
+
+    buf_reset(&text);
+    buf_puts(&text, "services:\n  a:\n    image: i\n    labels:\n");
+    for (int i = 0; i < 4200; i++)
+        buf_printf(&text, "      l%d: x\n", i);
+    write_text("c.yaml", text.data);
+    assert_int_equal(compose_load(&options, &project, &errors), ERR_INVALID);
+    assert_non_null(strstr(errors.items[0].text, "services.a.labels: too many labels"));
+    assert_int_equal(errors.n + errors.more, 1);
     compose_errors_release(&errors);
 }
 

@@ -2,6 +2,7 @@
 #include "tests/unit/store/world.h"
 
 #include "node/plan/stackplan.h"
+#include "tests/unit/scale.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -219,14 +220,38 @@ static void refuses_what_a_deploy_would(void **state)
     free(image);
 }
 
+static void a_plan_of_too_many_tasks_still_fits_a_reply(void **state)
+{
+    struct world *w = *state;
+    const int64_t replicas = SCALE(10000, 10);
+    struct constraint nowhere = {.key = "node.hostname", .value = "none"};
+    char *names[] = {"a", "b", "c", "d", "e", "f", "g"};
+    struct deploy_service services[ARRAY_SIZE(names)];
+    init_three(w);
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        services[i] = service_of(names[i], "i", replicas);
+        services[i].spec.constraints = &nowhere;
+        services[i].spec.constraints_n = 1;
+    }
+    const struct change_stack_deploy deploy = deploy_of(services, ARRAY_SIZE(services), 0);
+    cleanup_of(plan_reply) struct plan_reply reply = plan(w, &deploy);
+    assert_true(reply.items_n <= RECORD_LIST_MAX);
+    if (replicas == 10000)
+        assert_non_null(strstr(reply.warnings[0], "of its 70000 tasks"));
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, world_setup, world_teardown)
     const struct CMUnitTest tests[] = {
-        TEST(a_new_stack_is_created_and_placed),     TEST(what_changes_is_named),
-        TEST(the_same_again_changes_nothing),        TEST(what_finds_no_place_waits_with_a_reason),
-        TEST(what_becomes_of_each_task_is_foreseen), TEST(a_job_is_foreseen_to_run),
+        TEST(a_new_stack_is_created_and_placed),
+        TEST(what_changes_is_named),
+        TEST(the_same_again_changes_nothing),
+        TEST(what_finds_no_place_waits_with_a_reason),
+        TEST(what_becomes_of_each_task_is_foreseen),
+        TEST(a_job_is_foreseen_to_run),
         TEST(refuses_what_a_deploy_would),
+        TEST(a_plan_of_too_many_tasks_still_fits_a_reply),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
