@@ -272,7 +272,8 @@ static int warn_of_access(struct deploying *w, struct err *err)
 static int resolve_contents(struct deploying *w, struct err *err)
 {
     struct api_call *c = w->call;
-    int rv = kept_secrets_apply(c->daemon, &w->request, &w->reply, err);
+    const bool may_deploy = c->caller.trusted || c->caller.token.role != TOKEN_VIEWER;
+    int rv = kept_secrets_apply(c->daemon, may_deploy, &w->request, &w->reply, err);
     if (rv == 0)
         rv = contents_resolve(c->daemon, &w->request, &w->adds, err);
     for (size_t i = 0; i < w->request.services_n && rv == 0; i++)

@@ -15,8 +15,9 @@
  * request has `kept_by_user`, which says that the user has marked the secrets. A client of release
  * 0.10.0 never sets that field.
  *
- * If another secret of the deploy contains a newly generated value that was dropped, the stored
- * value is put there too, so that all secrets agree. Any thread that owns the store.
+ * If another secret, a config, a variable or an argument of the deploy contains a newly generated
+ * value that was dropped, the stored value is put there too, so that all of them agree. Any thread
+ * that owns the store.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_KEEP_STORED_SECRET_VALUES_H
 #define WHERRY_NODE_SECURITY_TRUST_KEEP_STORED_SECRET_VALUES_H
@@ -39,6 +40,7 @@ enum kept_rule {
 struct kept_secret {
     enum kept_rule rule;
     const char *key;   /* its key in a Kubernetes Secret; NULL if it is not from one */
+    bool expands;      /* the node will expand the text, in which a '$' is therefore "$$" */
     struct buf given;  /* the value that the deploy brings */
     struct buf stored; /* the value in the cluster; empty if there is none */
     struct buf result; /* the value to deploy */
@@ -52,8 +54,10 @@ int kept_secrets_merge(struct kept_secret *secrets, size_t n, struct err *err);
  * secrets which this changed. A secret counts as marked to be kept if it has a value although its
  * field `generate` is set.
  * @request->kept_secrets lists the marked secrets that must not be replaced. Returns ERR_FAILED if
- * a stored value cannot be read. */
-int kept_secrets_apply(struct daemon *d, struct deploy_request *request, struct deploy_reply *reply,
-                       struct err *err);
+ * a stored value cannot be read.
+ * Configs, variables and arguments are changed only if the caller @may_deploy the stack. Messages
+ * can quote those, and a viewer who asks for a plan must not learn a secret from one. */
+int kept_secrets_apply(struct daemon *d, bool may_deploy, struct deploy_request *request,
+                       struct deploy_reply *reply, struct err *err);
 
 #endif

@@ -95,6 +95,53 @@ test_case "by another one" test "$second" != "$first"
 test_case "in all secrets" agree_on "$second"
 test_case "while other drawn values stay" has "^$session\$" config
 
+# --- a password that is also outside of Secrets
+render_plain() {
+    local password
+    password=Pw1$(openssl rand -hex 8)
+    cat <<YAML
+# Source: plain/templates/all.yaml
+apiVersion: v1
+kind: Secret
+metadata: {name: db, labels: {heritage: Helm}}
+stringData: {password: $password}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: conf}
+data: {url: "db://app:$password@db/app"}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: app}
+spec:
+  terminationGracePeriodSeconds: 0
+  volumes: [{name: conf, configMap: {name: conf}}]
+  containers:
+    - name: app
+      image: demo/busybox:1
+      command: [sh, -c, "echo $password >/tmp/argument; exec sleep 100000"]
+      volumeMounts: [{name: conf, mountPath: /conf}]
+      env:
+        - {name: PASSWORD, valueFrom: {secretKeyRef: {name: db, key: password}}}
+        - {name: URL, valueFrom: {configMapKeyRef: {name: conf, key: url}}}
+YAML
+}
+plain() { render_plain | w 1 "$@" -f - plain; }
+# shellcheck disable=SC2016 # the container expands these
+plain_agrees() {
+    local url="db://app:$1@db/app"
+    [ "$(w 1 exec plain.app sh -c 'echo $PASSWORD $URL $(cat /conf/url /tmp/argument)')" = "$1 $url $url$1" ]
+}
+viewer_plans() { render_plain | "$WHERRY" -H "$PREFIX.1" --token "$(w 1 token create -q --role viewer)" plan -f - plain; }
+test_case "a chart with its password in a ConfigMap and a command deploys" plain deploy
+first=$(variable PASSWORD plain.app)
+test_case "its second rendering plans nothing" has "No changes" plain plan --exit-code
+test_case "a viewer's plan puts the stored password into no plain text" has "update +plain.app .*environment" viewer_plans
+test_case "it is removed" w 1 rm plain
+test_case "a new deploy says where the password is not encrypted" has "in config plain_conf.url, service app, where" plain deploy
+test_case "and has the first one everywhere" wait_for 30 "the password" plain_agrees "${first:-none}"
+
 # --- a Compose secret that is named like a key of a chart
 by_compose() { # by_compose VALUE
     local file

@@ -86,6 +86,30 @@ static void a_password_that_is_an_ordinary_word_changes_only_where_it_is_the_pas
           {KEPT_FOLLOWS, "a=1\npw=" OLD2 "\n", "a=2\npw=database\n", "a=2\npw=" OLD2 "\n"});
 }
 
+static void a_text_that_the_node_expands_gets_doubled_dollars(void **state)
+{
+    (void)state;
+    struct kept_secret secrets[] = {{.rule = KEPT_STAYS}, {.expands = true}};
+    struct err err;
+    buf_puts(&secrets[0].stored, "$(" OLD ")");
+    buf_puts(&secrets[0].given, "$$" NEW "$");
+    buf_puts(&secrets[1].given, "A=$$$$" NEW "$$ $(B)");
+    assert_int_equal(kept_secrets_merge(secrets, ARRAY_SIZE(secrets), &err), 0);
+    assert_string_equal(secrets[1].result.data, "A=$$(" OLD ") $(B)");
+    for (size_t i = 0; i < ARRAY_SIZE(secrets); i++) {
+        buf_release(&secrets[i].stored);
+        buf_release(&secrets[i].given);
+        buf_release(&secrets[i].result);
+    }
+}
+
+static void a_file_keeps_a_key_of_lower_case_letters(void **state)
+{
+    (void)state;
+    check_key("app.ini", "port=1\nkey=qzkvhwpxmdjrbtfy\n", "port=2\nkey=hbnwcoxlgvsziuke\n",
+              "port=2\nkey=qzkvhwpxmdjrbtfy\n");
+}
+
 static void a_text_changes_but_keeps_its_random_words(void **state)
 {
     (void)state;
@@ -187,6 +211,8 @@ static void what_a_chart_draws_stays(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_text_that_the_node_expands_gets_doubled_dollars),
+        cmocka_unit_test(a_file_keeps_a_key_of_lower_case_letters),
         cmocka_unit_test(a_single_value_stays),
         cmocka_unit_test(other_secrets_agree_with_it),
         cmocka_unit_test(a_password_that_is_an_ordinary_word_changes_only_where_it_is_the_password),
