@@ -2,7 +2,10 @@
 #include "node/network/dns/extra_names.h"
 
 #include "base/base.h"
+#include "node/network/dns/kubernetes_names.h"
 #include "node/network/dns/names_index.h"
+
+#include <arpa/inet.h>
 
 enum {
     NUMBER_DIGITS_MAX = 9,
@@ -14,6 +17,7 @@ void service_extras_init(struct service_extras *extras, struct store *store, str
 {
     struct spec *spec = &row->spec;
     cleanup_of(stack) struct stack stack = {0};
+    const char *domainname = str_or_empty(spec->options.domainname);
     bool has_names = spec->names_n > 0;
     for (size_t i = 0; i < spec->networks_n; i++)
         has_names |= spec->networks[i].aliases_n > 0 || spec->networks[i].full;
@@ -26,6 +30,7 @@ void service_extras_init(struct service_extras *extras, struct store *store, str
         .domains_n = spec->domains_n,
         .replica_prefix = stateful_hostname(spec, row->name, 1),
         .first_replica = spec->stateful.first,
+        .subdomain = str_printf("%.*s", (int)strcspn(domainname, "."), domainname),
         .host_network = spec->options.network_host,
         .by_deployer = has_names && store_get(store, TABLE_STACK, row->stack_id, &stack) == 0 &&
                        stack.by_deployer};
@@ -42,6 +47,7 @@ void service_extras_release(struct service_extras *extras)
         free(extras->domains[i]);
     free(extras->domains);
     free(extras->replica_prefix);
+    free(extras->subdomain);
 }
 
 static int compare_extras(const void *a, const void *b)
@@ -102,6 +108,8 @@ static bool find_entries(struct lookup *l, const char *name)
 {
     const struct names *names = l->names;
     size_t low = 0, high = names->extras_n;
+    if (names->extras_n == 0)
+        return false;
     while (low < high) {
         const size_t middle = low + (high - low) / 2;
         if (strcmp(names->extras[middle].name->name, name) < 0)
@@ -276,6 +284,21 @@ static bool answer_host(const struct lookup *l)
     return known;
 }
 
+/* False: no pod behind the name has the address that is written before it. */
+static bool answer_address(const struct lookup *l)
+{
+    struct name_item item = {0};
+    const struct named_task *pod =
+        kubernetes_pod_at(l->names, l->asker, l->host, l->host_len, &item.address);
+    for (const struct extra_name *e = l->first; pod && e < l->end; e++)
+        if (counts(l, e) && e->service == pod->service) {
+            str_fill(item.target, sizeof(item.target), l->host);
+            add_with_ports(l, e, item, true);
+            return true;
+        }
+    return false;
+}
+
 static bool answer(struct lookup l, const char *name)
 {
     const char *dot = strchr(name, '.');
@@ -293,9 +316,15 @@ static bool answer(struct lookup l, const char *name)
         answer_name(&l);
         return true;
     }
+    struct name_item item;
+    if (!l.port && kubernetes_names_find(l.names, l.asker, name, &item)) {
+        if (l.question == EXTRA_ADDRESSES)
+            add_item(&l, &item);
+        return true;
+    }
     l.host = name;
     l.host_len = dot ? (size_t)(dot - name) : 0;
-    return dot && find_entries(&l, dot + 1) && answer_host(&l);
+    return dot && find_entries(&l, dot + 1) && (answer_host(&l) || answer_address(&l));
 }
 
 bool extra_names_find(const struct names *names, const struct named_task *asker, const char *name,
@@ -304,12 +333,89 @@ bool extra_names_find(const struct names *names, const struct named_task *asker,
     const struct lookup l = {.names = names, .asker = asker, .question = question, .answer = ret};
     const struct service_extras *own =
         asker && asker->service != SIZE_MAX ? &names->services[asker->service].extras : NULL;
-    if (names->extras_n == 0)
-        return false;
     for (size_t i = 0; own && i < own->domains_n; i++) {
         cleanup_free char *full = str_printf("%s.%s", name, own->domains[i]);
         if (answer(l, full))
             return true;
     }
     return answer(l, name);
+}
+
+/* --- reverse lookups -------------------------------------------------------------------------- */
+
+/* True if @name, which is one of those of @s, means the stack of @s to @asker. */
+static bool leads_to(const struct names *names, const struct named_task *asker,
+                     const struct named_service *s, const struct service_name *name)
+{
+    struct lookup l = {.names = names, .asker = asker};
+    return !*str_or_empty(name->cname) && find_entries(&l, name->name) &&
+           str_equal(l.stack, s->stack);
+}
+
+/* True if @name starts with @label and a dot. */
+static bool has_first_label(const char *name, const char *label)
+{
+    return label && *label && str_starts(name, label) && name[strlen(label)] == '.';
+}
+
+/* True if @name is HOSTNAME.SUBDOMAIN.…, which a pod with both of those has. */
+static bool is_own_name(const struct named_service *s, const struct service_name *name)
+{
+    return has_first_label(name->name, s->hostname) &&
+           has_first_label(name->name + strlen(s->hostname) + 1, s->extras.subdomain);
+}
+
+/* How well @name describes a task of @s. The highest rank wins. */
+static int rank_for_task(const struct named_service *s, const struct service_name *name)
+{
+    if (is_own_name(s, name))
+        return 4;
+    if (has_first_label(name->name, s->extras.subdomain))
+        return 3;
+    return name->answer == NAME_OF_SERVICE ? 1 : 2;
+}
+
+static bool has_address(const struct named_service *s, const struct service_name *name,
+                        const struct named_owner *owner)
+{
+    const struct named_address *a = address_of(s, name, owner->network_id);
+    if (!a || name->answer != NAME_OF_SERVICE)
+        return false;
+    const struct in6_addr four = netip_from4(a->address);
+    return netip_equal(&four, &owner->address) || netip_equal(&a->address6, &owner->address);
+}
+
+bool extra_names_reverse(const struct names *names, const struct named_task *asker,
+                         const struct named_owner *owner, char out[NAME_BYTES])
+{
+    const struct named_task *task = owner->task == SIZE_MAX ? NULL : &names->tasks[owner->task];
+    const size_t service = task ? task->service : owner->service;
+    if (service == SIZE_MAX || !kubernetes_is_pod(&names->services[service].extras))
+        return false;
+    const struct named_service *s = &names->services[service];
+    const struct service_name *best = NULL;
+    int best_rank = 0;
+    for (size_t i = 0; i < s->extras.names_n; i++) {
+        const struct service_name *name = &s->extras.names[i];
+        const int rank = task ? rank_for_task(s, name) : has_address(s, name, owner);
+        if (rank > best_rank && leads_to(names, asker, s, name)) {
+            best = name;
+            best_rank = rank;
+        }
+    }
+    cleanup_free char *whole = NULL;
+    if (best && (!task || is_own_name(s, best))) {
+        whole = str_copy(best->name);
+    } else if (best && s->extras.replica_prefix) {
+        whole = str_printf("%s%" PRId64 ".%s", s->extras.replica_prefix,
+                           s->extras.first_replica + task->slot - 1, best->name);
+    } else if (best && netip_is4(&owner->address)) {
+        const uint32_t a = ntohl(netip_to4(&owner->address).s_addr);
+        whole =
+            str_printf("%u-%u-%u-%u.%s", a >> 24, a >> 16 & 255, a >> 8 & 255, a & 255, best->name);
+    }
+    if (!whole || strlen(whole) > DNS_NAME_MAX)
+        return false;
+    str_fill(out, NAME_BYTES, whole);
+    return true;
 }

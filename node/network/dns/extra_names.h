@@ -5,6 +5,7 @@
  *
  *     NAME                  the service's address, its tasks, or a CNAME, as the entry says
  *     HOSTNAME.NAME         one numbered replica
+ *     10-1-2-3.NAME         the task with that address, if the service is a Kubernetes pod
  *     _PORT._PROTO.NAME     SRV records for a named service port
  *
  * The "asker" is the task that sent the query. A lookup tries the asker's search domains
@@ -17,6 +18,7 @@
 
 #include "node/network/dns/names.h"
 
+struct named_owner;
 struct named_task;
 
 /* The parts of one service's spec that are needed to resolve its extra names. */
@@ -29,6 +31,7 @@ struct service_extras {
     size_t domains_n;
     char *replica_prefix;  /* start of a stateful service's hostnames, such as "db-"; else NULL */
     int64_t first_replica; /* the number in the first replica's hostname */
+    char *subdomain;       /* the first label of its domainname; may be "" */
     bool host_network;
     bool by_deployer; /* the service's stack was deployed with a token of the deployer role */
 };
@@ -65,5 +68,10 @@ void extra_names_index(struct names *names);
  * can see. */
 bool extra_names_find(const struct names *names, const struct named_task *asker, const char *name,
                       enum extra_question question, struct name_answer *ret);
+
+/* Write the name that Kubernetes' DNS gives to the address of @owner to @out. Returns false if that
+ * is not the address of a pod, or if no extra name that @asker can see leads to the pod. */
+bool extra_names_reverse(const struct names *names, const struct named_task *asker,
+                         const struct named_owner *owner, char out[NAME_BYTES]);
 
 #endif

@@ -676,6 +676,8 @@ bool names_of(struct names *names, struct in_addr from, const struct in6_addr *a
                  network_name(names, owner->network_id));
         return true;
     }
+    if (owner && extra_names_reverse(names, asker, owner, out))
+        return true;
     if (owner && owner->task != SIZE_MAX) {
         task_name(names, &names->tasks[owner->task], out);
         return true;

@@ -6,6 +6,7 @@
 #include "store/network/cluster_network.h"
 
 #include <arpa/inet.h>
+#include <stdio.h>
 
 static struct attachment networks[] = {{.network = CLUSTER_NETWORK, .full = true},
                                        {.network = "default"}};
@@ -248,6 +249,85 @@ static void a_name_with_ports_has_an_address_of_its_own(void **state)
     assert_int_equal(found.n, 1);
 }
 
+static struct deploy_service pod_of(char *name, struct service_name *entry)
+{
+    static char *of_pod[] = {"ns.svc.cluster.local", "svc.cluster.local", "cluster.local"};
+    struct deploy_service pod = service_of(name, entry);
+    pod.spec.domains = of_pod;
+    pod.spec.domains_n = ARRAY_SIZE(of_pod);
+    return pod;
+}
+
+/* "10-1-2-3" and then @rest. The result is valid until the next call. */
+static const char *dashed(struct in_addr address, const char *rest)
+{
+    static char name[NAME_BYTES];
+    const uint8_t *a = (const uint8_t *)&address;
+    snprintf(name, sizeof(name), "%d-%d-%d-%d%s", a[0], a[1], a[2], a[3], rest);
+    return name;
+}
+
+static void assert_reverse(struct world *w, struct in_addr from, struct in_addr address,
+                           const char *want)
+{
+    struct names *names = names_new(w->store, is_up, NULL);
+    const struct in6_addr mapped = netip_from4(address);
+    char name[NAME_BYTES];
+    const bool known = names_of(names, from, &mapped, name);
+    names_free(names);
+    assert_true(known);
+    assert_string_equal(name, want);
+    assert_int_equal(ask(w, from, name, false), 1);
+    assert_int_equal(found.items[0].address.s_addr, address.s_addr);
+}
+
+static void only_pods_know_the_names_of_kubernetes(void **state)
+{
+    struct world *w = *state;
+    const char *dns = "kube-dns.kube-system.svc.cluster.local";
+    assert_int_equal(ask(w, node, dns, false), -1);
+    deploy(w, "app", pod_of("web", NULL));
+    struct deploy_service apart = pod_of("apart", NULL);
+    apart.spec.networks = &networks[1];
+    apart.spec.networks_n = 1;
+    deploy(w, "other", apart);
+    const struct in_addr pod = run(w, "app.web", 1), client = run(w, "app.client", 1);
+    const struct in_addr hidden = run(w, "other.apart", 1);
+    assert_int_equal(ask(w, client, dns, false), -1);
+    assert_int_equal(ask(w, node, dns, false), 1);
+    assert_int_equal(ask(w, pod, "kube-dns.kube-system", false), 1);
+    assert_int_equal(found.items[0].address.s_addr, parse("169.254.1.1").s_addr);
+    assert_int_equal(ask(w, pod, dashed(pod, ".ns.pod"), false), 1);
+    assert_int_equal(found.items[0].address.s_addr, pod.s_addr);
+    assert_int_equal(ask(w, pod, dashed(pod, ".other.pod.cluster.local"), false), -1);
+    assert_int_equal(ask(w, pod, dashed(client, ".ns.pod.cluster.local"), false), -1);
+    assert_int_equal(ask(w, pod, dashed(hidden, ".ns.pod.cluster.local"), false), -1);
+    assert_int_equal(ask(w, pod, "192-0-2-1.ns.pod.cluster.local", false), -1);
+}
+
+static void the_addresses_of_pods_have_the_reverse_names_of_kubernetes(void **state)
+{
+    struct world *w = *state;
+    struct service_name names[] = {{.name = "all.ns.svc.cluster.local", .answer = NAME_OF_TASKS},
+                                   {.name = "front.ns.svc.cluster.local"},
+                                   {.name = "zk.ns.svc.cluster.local", .answer = NAME_OF_TASKS}};
+    struct deploy_service zk = pod_of("zk", names);
+    zk.spec.names_n = ARRAY_SIZE(names);
+    zk.spec.options.domainname = "zk.ns.svc.cluster.local";
+    zk.spec.stateful = (struct stateful){.on = true, .start = START_PARALLEL};
+    deploy(w, "app", zk);
+    deploy(w, "app", pod_of("web", &(struct service_name){.name = "web.ns.svc.cluster.local"}));
+    deploy(w, "app", pod_of("lone", NULL));
+    deploy(w, "app", service_of("plain", &db));
+    const struct in_addr web = run(w, "app.web", 1);
+    cleanup_of(service) struct service row = get_service(w, "app.zk");
+    assert_reverse(w, web, run(w, "app.zk", 2), "zk-1.zk.ns.svc.cluster.local");
+    assert_reverse(w, web, parse(row.addresses[0].address), "front.ns.svc.cluster.local");
+    assert_reverse(w, web, web, dashed(web, ".web.ns.svc.cluster.local"));
+    assert_reverse(w, web, run(w, "app.lone", 1), "lone.1.app");
+    assert_reverse(w, web, run(w, "app.plain", 1), "plain.1.app");
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, world_teardown)
@@ -258,6 +338,8 @@ int main(void)
         TEST(of_services_that_share_a_name_those_with_tasks_answer),
         TEST(names_of_tasks_and_replicas),
         TEST(a_name_can_stand_for_another),
+        TEST(only_pods_know_the_names_of_kubernetes),
+        TEST(the_addresses_of_pods_have_the_reverse_names_of_kubernetes),
         TEST(a_name_with_ports_has_an_address_of_its_own),
         TEST(a_lone_task_needs_its_service_address_for_translated_ports),
     };
