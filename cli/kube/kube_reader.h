@@ -299,6 +299,12 @@ const char *kube_derived_secret(struct kube *k, const struct yaml *at, const cha
 const char *kube_derived_config(struct kube *k, const struct yaml *at, const char *name,
                                 const char *text);
 
+/* --- service accounts (kube_refuse_api_access.c) ---------------------------------------------- */
+
+/* Return true if Kubernetes would mount the files of a service account in @pod without being asked
+ * to. */
+bool kube_mounts_account(struct kube *k, const struct kube_pod *pod);
+
 /* --- the passes ------------------------------------------------------------------------------ */
 
 /* Translate the workloads and their storage (kube_workloads.c): Deployment, StatefulSet, DaemonSet,

@@ -85,17 +85,26 @@ static bool projects_token(const struct yaml *node)
     return found;
 }
 
-static void judge_pod(struct kube *k, const struct kube_pod *pod)
+static const char *account_of(struct kube *k, const struct kube_pod *pod)
 {
-    const char *namespace = pod->object->namespace;
     const char *older = kube_text(k, pod->spec, "serviceAccount");
     const char *name = kube_text(k, pod->spec, "serviceAccountName");
-    name = name && *name ? name : older && *older ? older : "default";
-    const struct kube_object *account = kube_find(k, "ServiceAccount", namespace, name);
+    return name && *name ? name : older && *older ? older : "default";
+}
+
+bool kube_mounts_account(struct kube *k, const struct kube_pod *pod)
+{
+    const struct kube_object *account =
+        kube_find(k, "ServiceAccount", pod->object->namespace, account_of(k, pod));
     const bool usual =
         kube_bool(k, account ? account->root : NULL, "automountServiceAccountToken", true);
-    if (!kube_bool(k, pod->spec, "automountServiceAccountToken", usual) &&
-        !projects_token(yaml_get(pod->spec, "volumes")))
+    return kube_bool(k, pod->spec, "automountServiceAccountToken", usual);
+}
+
+static void judge_pod(struct kube *k, const struct kube_pod *pod)
+{
+    const char *namespace = pod->object->namespace, *name = account_of(k, pod);
+    if (!kube_mounts_account(k, pod) && !projects_token(yaml_get(pod->spec, "volumes")))
         return;
     KUBE_EACH (k, NULL, binding)
         if (str_ends(binding->kind, "RoleBinding") && binds(k, binding, namespace, name))

@@ -2,6 +2,7 @@
 #include "store/spec/lifecycle.h"
 
 #include "base/base.h"
+#include "store/network/service_names.h"
 
 static bool are_names(char *const *names, size_t n)
 {
@@ -9,6 +10,32 @@ static bool are_names(char *const *names, size_t n)
         if (!name_is_valid(str_or_empty(names[i])))
             return false;
     return true;
+}
+
+static bool is_label(const char *name)
+{
+    return service_name_is_valid(str_or_empty(name)) && !strchr(name, '.');
+}
+
+static int check_pod(const struct kubernetes_pod *pod, struct err *err)
+{
+    if (!is_label(pod->namespace) &&
+        !record_equal(&kubernetes_pod_type, pod, &(struct kubernetes_pod){0}))
+        return err_set(err, ERR_INVALID,
+                       "invalid namespace '%.64s': use up to 63 characters from a-z, 0-9 and '-'",
+                       str_or_empty(pod->namespace));
+    if (pod->services_n > SERVICE_NAMES_MAX)
+        return err_set(err, ERR_TOOBIG, "too many services (limit %d)", SERVICE_NAMES_MAX);
+    for (size_t i = 0; i < pod->services_n; i++) {
+        const struct pod_service *service = &pod->services[i];
+        if (!is_label(service->name) || service->ports_n == 0)
+            return err_set(err, ERR_INVALID,
+                           "invalid service '%.64s': expected a name without dots, and ports",
+                           str_or_empty(service->name));
+        if (service_ports_validate("ports", service->ports, service->ports_n, err) < 0)
+            return err->code;
+    }
+    return 0;
 }
 
 int lifecycle_validate(const struct spec *spec, const char *object, struct err *err)
@@ -36,7 +63,7 @@ int lifecycle_validate(const struct spec *spec, const char *object, struct err *
                            object, early->service, steps, spec->pre_start_n);
         steps = early->after_steps;
     }
-    return 0;
+    return check_pod(&life->pod, err) < 0 ? err_wrap(err, "%s: pod", object) : 0;
 }
 
 bool lifecycle_drop(struct spec *spec)

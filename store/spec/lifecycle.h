@@ -19,8 +19,8 @@ enum {
     LISTED_SIDECARS_MAX = 64, /* entries in lifecycle.early_sidecars or lifecycle.ready_with */
 };
 
-/* Validate spec->lifecycle. Fails with ERR_INVALID. The message begins with @object, which names
- * the service. */
+/* Validate spec->lifecycle. Fails with ERR_INVALID or ERR_TOOBIG. The message begins with @object,
+ * which names the service. */
 int lifecycle_validate(const struct spec *spec, const char *object, struct err *err);
 
 /* Remove from @spec the settings that a cluster below LIFECYCLE_LEVEL does not know. Returns true

@@ -10,6 +10,7 @@
 #define WHERRY_STORE_SPEC_LIFECYCLE_SPEC_H
 
 #include "base/record/record.h"
+#include "store/network/service_name_spec.h"
 
 /* When a hook runs, as decided by the last deploy (store/apply/service/deploy_hooks.h). A hook is a
  * job that runs before or after the other services of a deploy, like a Helm hook. */
@@ -38,6 +39,24 @@ struct early_sidecar {
     int64_t after_steps; /* how many of the init containers run before the sidecar starts */
 } RECORD(early_sidecar);
 
+/* A Kubernetes Service that selects a pod. Its name is one DNS label. The targets of its ports are
+ * unused. */
+struct pod_service {
+    char *name;
+    struct service_port *ports;
+    size_t ports_n;
+} RECORD(pod_service);
+
+/* What a kubelet adds to the containers of a pod (node/task/agent/kubelet_additions.h). */
+struct kubernetes_pod {
+    char *namespace; /* "": the service is not part of a pod, and the other fields are empty */
+    bool no_namespace_file;
+    bool no_service_variables;
+    /* The pods of this stack and namespace get variables for these Services. */
+    struct pod_service *services;
+    size_t services_n;
+} RECORD(kubernetes_pod);
+
 struct lifecycle {
     bool patient;       /* a rollout waits for failing tasks until its deadline */
     bool fresh_volumes; /* each task gets new volumes for the VOLUMEs of its image */
@@ -50,6 +69,7 @@ struct lifecycle {
     /* The hooks that must complete before the service starts. A deploy sets this list. */
     char **awaited_hooks;
     size_t awaited_hooks_n;
+    struct kubernetes_pod pod;
 } RECORD(lifecycle);
 
 #endif

@@ -7,6 +7,7 @@
 #include "cli/compose/keys/compose_backup.h"
 #include "cli/compose/keys/compose_egress.h"
 #include "cli/compose/keys/compose_lifecycle.h"
+#include "cli/compose/keys/compose_pod.h"
 #include "cli/compose/keys/compose_probes.h"
 #include "cli/compose/keys/compose_scratch_and_owner.h"
 #include "cli/compose/keys/compose_service_names.h"
@@ -157,6 +158,7 @@ static const struct compose_key keys[] = {
     {"patient", IN_SPEC(lifecycle.patient, VALUE_BOOL)},
     {"fresh-volumes", IN_SPEC(lifecycle.fresh_volumes, VALUE_BOOL)},
     {"unique-names", IN_SPEC(lifecycle.unique_names, VALUE_BOOL)},
+    {"pod", .read = compose_read_pod},
     {"backoff", .read = compose_read_backoff},
     {"hook", .read = compose_read_deploy_hook},
     {"hook-weight", IN_SPEC(lifecycle.hook.weight, VALUE_NUMBER), .min = INT32_MIN,

@@ -2,6 +2,7 @@
 /* The DNS names of Services, and the ports that their addresses translate. */
 #include "base/base.h"
 #include "cli/kube/network/service.h"
+#include "store/network/service_names.h"
 
 #define NODE_NAME_SERVER   "169.254.1.1"
 #define UNREADY_ANNOTATION "service.alpha.kubernetes.io/tolerate-unready-endpoints"
@@ -244,6 +245,42 @@ static void put_domains(struct kube *k, const struct kube_pod *pod)
     }
 }
 
+/* The pod that announces @service to the others. One without a selector has none of its own. */
+static const struct kube_pod *announcer_of(const struct kube *k, const struct kube_service *service)
+{
+    for (size_t i = 0; i < k->pods_n && !service->has_selector; i++)
+        if (str_equal(k->pods[i]->object->namespace, service->object->namespace))
+            return k->pods[i];
+    return service->pods_n > 0 ? service->pods[0] : NULL;
+}
+
+static bool is_label(const char *name)
+{
+    return service_name_is_valid(str_or_empty(name)) && !strchr(name, '.');
+}
+
+/* Only a Service with an address has variables. What Kubernetes would not accept as a name, and
+ * what exceeds the limit, has always been deployed, and just gets none. */
+static void announce(struct kube *k, const struct kube_service *service)
+{
+    const struct kube_pod *pod = announcer_of(k, service);
+    if (!pod || service->headless || service->type == KUBE_EXTERNAL_NAME || service->ports_n == 0 ||
+        !is_label(service->object->name) ||
+        kube_count(kube_peek(pod->service, "x-wherry.pod.services")) == SERVICE_NAMES_MAX)
+        return;
+    struct yaml *list =
+        kube_put_list(k, kube_put_map(k, pod->service, "x-wherry.pod.services", NULL),
+                      service->object->name, service->object->root);
+    for (size_t i = 0; i < service->ports_n; i++) {
+        const struct kube_service_port *port = &service->ports[i];
+        struct yaml *item = kube_add_map(k, list, port->at);
+        kube_put_text(k, item, "name", NULL, is_label(port->name) ? port->name : NULL);
+        kube_put_int(k, item, "port", NULL, port->port);
+        if (str_equal(port->protocol, "udp"))
+            kube_put_text(k, item, "protocol", NULL, "udp");
+    }
+}
+
 void kube_name_services(struct kube *k, const struct kube_services *services)
 {
     struct naming n = {.k = k};
@@ -252,9 +289,11 @@ void kube_name_services(struct kube *k, const struct kube_services *services)
         for (size_t i = 0; i < services->n; i++)
             name_service(&n, &services->items[i], translating);
     free(n.claims);
-    for (size_t i = 0; i < services->n; i++)
+    for (size_t i = 0; i < services->n; i++) {
         if (services->items[i].type == KUBE_EXTERNAL_NAME)
             name_external(k, &services->items[i]);
+        announce(k, &services->items[i]);
+    }
     for (size_t i = 0; i < k->pods_n; i++)
         put_domains(k, k->pods[i]);
 }

@@ -145,6 +145,21 @@ static void translate_image(struct kube_container *c)
         kube_put_text(k, c->service, "pull_policy", NULL, words[policy]);
 }
 
+/* The service variables hold names, so they are of no use to a pod that cannot resolve those. */
+static void translate_additions(struct kube_container *c)
+{
+    struct kube *k = c->k;
+    const struct kube_pod *pod = c->workload->pod;
+    const bool resolves = !pod->host_network || str_equal(workload_peek(pod->spec, "dnsPolicy"),
+                                                          "ClusterFirstWithHostNet");
+    struct yaml *map = kube_put_map(k, c->service, "x-wherry.pod", NULL);
+    kube_put_text(k, map, "namespace", NULL, pod->object->namespace);
+    if (!kube_mounts_account(k, pod))
+        kube_put_bool(k, map, "namespace-file", NULL, false);
+    if (!kube_bool(k, pod->spec, "enableServiceLinks", true) || !resolves)
+        kube_put_bool(k, map, "service-variables", NULL, false);
+}
+
 /* What Kubernetes sets for the pod, and Compose for each service. */
 static void translate_service(struct kube_container *c)
 {
@@ -163,6 +178,7 @@ static void translate_service(struct kube_container *c)
     if (kube_bool(k, c->spec, "tty", false))
         kube_put_bool(k, c->service, "tty", NULL, true);
     probes_translate(c);
+    translate_additions(c);
     kube_put_bool(k, c->service, "x-wherry.patient", NULL, true);
     if (c->workload->mode != WORKLOAD_JOB) {
         kube_put_text(k, c->service, "restart", NULL, "always");
@@ -278,7 +294,6 @@ void pod_translate(struct workload *w)
     order_sidecars(w);
     placement_translate(w);
     check_pull_secrets(w);
-    kube_accept(k, spec, "enableServiceLinks");
     if (!kube_is_empty(kube_accept(k, spec, "resourceClaims")))
         kube_error(k, kube_get(k, spec, "resourceClaims"),
                    "dynamic resource allocation is not supported; ask for nvidia.com/gpu, "

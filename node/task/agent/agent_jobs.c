@@ -11,6 +11,7 @@
 #include "node/security/trust/contents.h"
 #include "node/task/agent/agent.h"
 #include "node/task/agent/agent_init_containers.h"
+#include "node/task/agent/kubelet_additions.h"
 #include "node/task/agent/task_init_and_scratch.h"
 #include "node/task/agent/task_to_container_spec.h"
 #include "node/task/agent/task_variables.h"
@@ -204,6 +205,8 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
         task_storage_read(a->daemon, &a->spec, a->task.run > 0, agent_waits_for_storage(a),
                           &job->storage);
         job->stack = str_copy(str_or_empty(a->task.stack));
+        if (a->phase == AGENT_CREATE || (a->phase == AGENT_START && a->spec.pre_start_n > 0))
+            service_variables_add(a->daemon->store, job->stack, &job->spec);
         for (size_t i = 0; i < job->spec.mounts_n && job->service.id == 0; i++)
             if (mount_travels(&job->spec.mounts[i]))
                 store_get(a->daemon->store, TABLE_SERVICE, a->task.service_id, &job->service);

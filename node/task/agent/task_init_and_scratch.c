@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "node/task/agent/config_symlinks.h"
+#include "node/task/agent/kubelet_additions.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/container/lifecycle/init_container_step.h"
 #include "runtime/container/mounts/mount_owner.h"
@@ -91,6 +92,7 @@ void task_pod_add_scratch(struct runtime *rt, const struct container_of *from,
             .target = str_copy(s->target),
             .read_only = s->read_only};
     }
+    namespace_file_add_mount(rt, from->id, from->spec, to);
 }
 
 /* Its pages outlive the container that wrote them, and with it that container's memory limit. */
@@ -129,7 +131,7 @@ int task_pod_prepare_scratch(struct runtime *rt, const char *id, const char *own
                       : prepare_one(rt, owner, spec, s, err)) < 0)
             return err_wrap(err, "scratch directory %s", s->name);
     }
-    return 0;
+    return namespace_file_create(rt, id, spec, err);
 }
 
 void task_pod_follow_scratch(struct spec *sidecar, const struct spec *partner)

@@ -24,12 +24,13 @@ int task_pod_next_step(struct runtime *rt, const char *id, const struct spec *sp
 int task_pod_start_step(struct runtime *rt, const struct container_of *from, int64_t run,
                         struct err *err);
 
-/* Append the scratch mounts of from->step to @to. Nothing is created. */
+/* Append the scratch mounts of from->step to @to, and the namespace file of a pod
+ * (kubelet_additions.h). Nothing is created. */
 void task_pod_add_scratch(struct runtime *rt, const struct container_of *from,
                           struct container_spec *to);
 
-/* Create the scratch directories that @step of container @id mounts. Those that are shared belong
- * to container @owner. */
+/* Create the scratch directories that @step of container @id mounts, and that file. Those that are
+ * shared belong to container @owner. */
 int task_pod_prepare_scratch(struct runtime *rt, const char *id, const char *owner,
                              const struct spec *spec, int64_t step, struct err *err);
 

@@ -47,7 +47,7 @@ spec:
       initContainers:
         - name: first
           image: demo/busybox:1
-          command: [sh, -c, "sleep 1; echo first >>/out/index.html; cat $(find /in -type l ! -name ..data) >/out/found"]
+          command: [sh, -c, "sleep 1; echo first >>/out/index.html; cat $(find /in -type l ! -name ..data) >/out/found; echo $FRONT_SERVICE_HOST $(cat /var/run/secrets/kubernetes.io/serviceaccount/namespace) >/out/around"]
           volumeMounts: [{name: page, mountPath: /out}, {name: login, mountPath: /in}]
         - name: second
           image: demo/busybox:1
@@ -94,6 +94,8 @@ test_case "the Service's port leads to the target port" wait_for 30 "the page" p
 test_case "a second Service leads the same port elsewhere" wait_for 30 "the answer" back_answers
 test_case "new files belong to the fsGroup" [ "$(in_sidecar stat -c %u:%g /page/index.html)" = 1000:2000 ]
 test_case "the keys of ConfigMaps and Secrets are links, as below a kubelet" has_links
+test_case "an init container has the service variables and the namespace file" [ "$(in_sidecar cat /page/around)" = "front store" ]
+test_case "so has a sidecar" [ "$(in_sidecar sh -c 'echo $BACK_SERVICE_PORT $(cat /var/run/secrets/kubernetes.io/*/namespace)')" = "80 store" ]
 test_case "the sidecar has the pod's hostname" [ "$(in_sidecar hostname | sed 's/-t[0-9]*$/-ID/')" = web-1-ID ]
 test_case "a probe runs as the pod's user, with its groups" [ "$(w 1 exec shop.web cat /tmp/probe)" = "1000 0 2000" ]
 test_case "inspect does not show the Secret" hides_the_secret

@@ -39,6 +39,10 @@ static void a_service_is_a_name_and_translates_ports(void **state)
         {APP("web") TO_WEB("t", "ports: [{port: 80, targetPort: 81}, {port: 9}]"),
          "- web.default.svc.cluster.local\n- name: t.default.svc.cluster.local\nports:\n"
          "- \"80:81\"\n- \"9:9\""},
+        {APP("web"), "pod:\nnamespace: default\nservices:\nweb:\n- name: www\nport: 80\n"},
+        {WORKLOAD("web", "", "enableServiceLinks: false, automountServiceAccountToken: false, "),
+         "namespace-file: false\nservice-variables: false"},
+        {WORKLOAD("web", "", "hostNetwork: true, "), "service-variables: false"},
         {STATEFUL("1"), "- s.default.svc"},
         {WORKLOAD("web", "", "hostname: a, subdomain: s, ") TO_WEB("s", "clusterIP: None"),
          "name: a.s.default.svc.cluster.local"},
@@ -50,6 +54,7 @@ static void a_service_is_a_name_and_translates_ports(void **state)
     };
     static const struct kube_case lacks[] = {
         {WEB("ports: [{port: 8080, targetPort: 0}]"), "service-ports"},
+        {WEB("clusterIP: None, ports: [{port: 80}]"), "services:\ns:"},
         {POD("web") OBJECT("v1", "ConfigMap", "c, namespace: default", "", "")
              OBJECT("v1", "Service", "s, namespace: other", "", "selector: {app: web}"),
          "s.other"},
