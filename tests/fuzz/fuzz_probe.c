@@ -25,6 +25,12 @@ static void answers(const uint8_t *data, size_t size)
     free(answer);
     int status = probe_http_status((const char *)data, size);
     check(status == -1 || status == 0 || (status >= 100 && status <= 999));
+    char *location = probe_http_location((const char *)data, size);
+    struct probe probe = {.address = str_copy("10.0.0.1"), .port = 80, .path = str_copy("/a/b?c")};
+    if (location && probe_follow(&probe, location))
+        check(probe.path[0] == '/' && !strpbrk(probe.path, " \r\n"));
+    probe_release(&probe);
+    free(location);
 }
 
 static void times(const uint8_t *data, size_t size)

@@ -141,6 +141,7 @@ static void aim(const struct agent *a, const struct health_spec *health, struct 
         .host = str_copy(str_or_empty(health->host)),
         .service = str_copy(str_or_empty(health->service)),
         .https = health->https,
+        .follows_redirects = *str_or_empty(a->spec.lifecycle.pod.namespace) != '\0',
     };
     for (size_t i = 0; i < health->headers_n; i++)
         record_copy(&pair_type, &health->headers[i], &LIST_ADD(probe->headers));

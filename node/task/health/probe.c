@@ -17,7 +17,9 @@
 #include <unistd.h>
 
 enum {
-    HEAD_MAX = 4096, /* of an HTTP answer: more than its first line is not needed */
+    LINE_MAX_BYTES = 4096, /* of the first line of an HTTP answer */
+    HEAD_MAX = 32 << 10,   /* of an answer, in which a redirect's Location is looked for */
+    REQUESTS_MAX = 10,     /* of one probe that follows redirects, as in a kubelet */
 };
 
 void probe_release(struct probe *probe)
@@ -168,7 +170,7 @@ int probe_http_status(const char *head, size_t len)
     if (memcmp(head, protocol, known) != 0)
         return -1;
     if (!end)
-        return len >= HEAD_MAX ? -1 : 0;
+        return len >= LINE_MAX_BYTES ? -1 : 0;
     /* "HTTP/1.1 200" */
     if (end - head < 12 || head[8] != ' ')
         return -1;
@@ -206,8 +208,14 @@ static void put_request(const struct probe *p, const char *path, struct buf *out
     buf_puts(out, "\r\n");
 }
 
-/* Over @tls, unless that is NULL. */
-static int probe_http(const struct probe *p, int fd, SSL *tls, int64_t until_ms, struct err *err)
+static bool is_redirect(int status)
+{
+    return (status >= 301 && status <= 303) || status == 307 || status == 308;
+}
+
+/* Over @tls, unless that is NULL. Sets *@ret_location if the answer is a redirect to follow. */
+static int probe_http(const struct probe *p, int fd, SSL *tls, int64_t until_ms,
+                      char **ret_location, struct err *err)
 {
     cleanup_buf struct buf request = BUF_INIT;
     char head[HEAD_MAX];
@@ -224,6 +232,10 @@ static int probe_http(const struct probe *p, int fd, SSL *tls, int64_t until_ms,
             return err->code;
         len += (size_t)n;
         int status = probe_http_status(head, len);
+        if (p->follows_redirects && is_redirect(status) &&
+            !(*ret_location = probe_http_location(head, len)) && n > 0 && len < sizeof(head) &&
+            !memmem(head, len, "\n\r\n", 3) && !memmem(head, len, "\n\n", 2))
+            continue;
         if (status >= 200 && status < 400)
             return 0;
         if (status > 0)
@@ -233,7 +245,8 @@ static int probe_http(const struct probe *p, int fd, SSL *tls, int64_t until_ms,
     }
 }
 
-static int probe_https(const struct probe *p, int fd, int64_t until_ms, struct err *err)
+static int probe_https(const struct probe *p, int fd, int64_t until_ms, char **ret_location,
+                       struct err *err)
 {
     cleanup_free char *name = str_copy(header_of(p, "Host", str_or_empty(p->host)));
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
@@ -245,7 +258,7 @@ static int probe_https(const struct probe *p, int fd, int64_t until_ms, struct e
             SSL_set_tlsext_host_name(tls, name);
         SSL_set_connect_state(tls);
         ERR_clear_error(); /* SSL_get_error() would take what this thread has left for ours */
-        rv = probe_http(p, fd, tls, until_ms, err);
+        rv = probe_http(p, fd, tls, until_ms, ret_location, err);
     }
     SSL_free(tls);
     SSL_CTX_free(context);
@@ -290,16 +303,15 @@ static int probe_grpc(const struct probe *p, int fd, int64_t until_ms, struct er
     return rv < 0 ? rv : 0;
 }
 
-int probe_run(const struct probe *p, int64_t timeout_ms, struct err *err)
+static int probe_once(const struct probe *p, int64_t until_ms, char **ret_location, struct err *err)
 {
-    int64_t until_ms = clock_boot_ms() + timeout_ms;
     cleanup_close int fd = dial(p, until_ms, err);
     if (fd < 0)
         return err->code;
     switch (p->kind) {
     case PROBE_HTTP:
-        return p->https ? probe_https(p, fd, until_ms, err)
-                        : probe_http(p, fd, NULL, until_ms, err);
+        return p->https ? probe_https(p, fd, until_ms, ret_location, err)
+                        : probe_http(p, fd, NULL, until_ms, ret_location, err);
     case PROBE_GRPC:
         return probe_grpc(p, fd, until_ms, err);
     case PROBE_TCP:
@@ -307,4 +319,22 @@ int probe_run(const struct probe *p, int64_t timeout_ms, struct err *err)
         break;
     }
     return 0;
+}
+
+int probe_run(const struct probe *p, int64_t timeout_ms, struct err *err)
+{
+    const int64_t until_ms = clock_boot_ms() + timeout_ms;
+    struct probe next = *p; /* borrows all but its path */
+    next.path = str_copy(str_or_empty(p->path));
+    int rv = 0;
+    for (int requests = 1; rv == 0; requests++) {
+        cleanup_free char *location = NULL;
+        rv = probe_once(&next, until_ms, &location, err);
+        if (!location || !probe_follow(&next, location))
+            break;
+        if (requests == REQUESTS_MAX)
+            rv = err_set(err, ERR_FAILED, "GET %.80s: too many redirects", str_or_empty(p->path));
+    }
+    free(next.path);
+    return rv;
 }

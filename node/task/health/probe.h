@@ -4,8 +4,8 @@
  *
  * The socket is made inside the task's own network namespace and connects to the task's own
  * address, so that networks, host network and none are all the same, and no other machine is
- * reached. What answers is hostile until checked: time, bytes and frames are bounded, redirects are
- * not followed.
+ * reached. What answers is hostile until checked: time, bytes and frames are bounded, and a
+ * redirect is never followed to another address.
  */
 #ifndef WHERRY_NODE_TASK_HEALTH_PROBE_H
 #define WHERRY_NODE_TASK_HEALTH_PROBE_H
@@ -32,6 +32,8 @@ struct probe {
     struct pair
         *headers; /* HTTP: valid ones (store/spec/health_check.h); each replaces a default */
     size_t headers_n;
+    /* HTTP: as a kubelet does, follow redirects to the same address, and judge the last answer. */
+    bool follows_redirects;
 };
 
 /* Probe within @timeout_ms. 0: it is well; else ERR_FAILED, ERR_TIMEOUT or ERR_UNAVAILABLE, and
@@ -44,6 +46,16 @@ void probe_release(struct probe *probe);
 /* The status of the head of an HTTP/1 answer, @len bytes that begin it. Returns 0 while the first
  * line is not whole, -1 when it is none of HTTP. */
 int probe_http_status(const char *head, size_t len);
+
+/* --- probe_redirect.c ------------------------------------------------------------------------ */
+
+/* Return a copy of the Location header in @head, the @len bytes that begin an HTTP/1 answer.
+ * Returns NULL if they do not have all of that header. */
+char *probe_http_location(const char *head, size_t len);
+
+/* Make @probe, which owns its path, ask for the URL reference @location (RFC 3986, section 5).
+ * Returns false and changes nothing if that is not an http or https URL of the probe's address. */
+bool probe_follow(struct probe *probe, const char *location);
 
 /* --- probe_grpc.c ---------------------------------------------------------------------------- */
 

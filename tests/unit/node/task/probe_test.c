@@ -116,6 +116,61 @@ static void http_answers(void **state)
         }
 }
 
+static void where_a_redirect_leads(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"/x?y#z", "http 81 /x?y"},
+        {"c", "http 81 /a/c"},
+        {"../../c/./d/..", "http 81 /c/"},
+        {"?r=/..", "http 81 /a/b?r=/.."},
+        {"#top", "http 81 /a/b?q"},
+        {"/a b\r", "http 81 /a%20b%0D"},
+        {"HTTP://10.0.0.1", "http 80 /"},
+        {"https://10.0.0.1:8443?x", "https 8443 /?x"},
+        {"//10.0.0.1:82/x", "http 82 /x"},
+        {"http://10.0.0.12/", NULL},
+        {"http://10.0.0.1@example.test/", NULL},
+        {"http://10.0.0.1:80@example.test/", NULL},
+        {"http://10.0.0.1:65536/", NULL},
+        {"//example.test/", NULL},
+        {"mailto:ann", NULL},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct probe p = {.address = str_copy("10.0.0.1"), .port = 81, .path = str_copy("/a/b?q")};
+        assert_int_equal(probe_follow(&p, cases[i][0]), cases[i][1] != NULL);
+        cleanup_free char *now =
+            str_printf("http%s %d %s", p.https ? "s" : "", (int)p.port, p.path);
+        assert_string_equal(now, cases[i][1] ? cases[i][1] : "http 81 /a/b?q");
+        probe_release(&p);
+    }
+    static const char body[] = "HTTP/1.1 302 Found\r\n\r\nLocation: /x\r\n";
+    assert_null(probe_http_location(body, strlen(body)));
+}
+
+static void a_pod_is_judged_by_where_it_redirects(void **state)
+{
+    (void)state;
+    for (int follows = 0; follows <= 1; follows++) {
+        struct server last = {.answer = "HTTP/1.1 500 \r\n\r\n", .len = 17};
+        server_start(&last);
+        cleanup_free char *moved = str_printf(
+            "HTTP/1.1 302 Found\r\nA: b\r\nlocation: http://127.0.0.1:%d/in\r\n\r\n", last.port);
+        struct server first = {.answer = moved, .len = strlen(moved), .slowly = true};
+        server_start(&first);
+        const struct probe p = {.kind = PROBE_HTTP,
+                                .address = (char *)(uintptr_t) "127.0.0.1",
+                                .port = first.port,
+                                .follows_redirects = follows};
+        struct err err = {0};
+        const int rv = probe_run(&p, 20000, &err);
+        server_end(&first);
+        server_end(&last);
+        assert_int_equal(rv, follows ? ERR_FAILED : 0);
+        assert_string_equal(err.msg, follows ? "GET /in: HTTP status 500" : "");
+    }
+}
+
 static void a_line_without_end(void **state)
 {
     (void)state;
@@ -264,6 +319,8 @@ int main(void)
     signal(SIGPIPE, SIG_IGN);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(http_answers),
+        cmocka_unit_test(where_a_redirect_leads),
+        cmocka_unit_test(a_pod_is_judged_by_where_it_redirects),
         cmocka_unit_test(a_line_without_end),
         cmocka_unit_test(silence),
         cmocka_unit_test(headers_are_sent_and_replace_the_defaults),
