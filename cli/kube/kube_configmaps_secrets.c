@@ -95,13 +95,45 @@ static void read_object(struct kube *k, struct kube_object *object, bool secret)
     qsort(data->entries, data->entries_n, sizeof(struct kube_entry *), compare_entries);
 }
 
+/* Helm draws values at each rendering, since it cannot look up those of the last one. */
+static bool is_from_helm(const struct kube_object *object)
+{
+    static const char *const marks[][2] = {{"app.kubernetes.io/managed-by", "Helm"},
+                                           {"heritage", "Helm"},
+                                           {"helm.sh/chart"},
+                                           {"chart"}};
+    const struct yaml *labels = yaml_get(yaml_get(object->root, "metadata"), "labels");
+    for (size_t i = 0; i < ARRAY_SIZE(marks); i++) {
+        const struct yaml *label = yaml_get(labels, marks[i][0]);
+        if (label && (!marks[i][1] || str_equal(label->text, marks[i][1])))
+            return true;
+    }
+    return object->rendered;
+}
+
+/* True if the file of object number @first, which is the first of that file, is the output of a
+ * chart. Many charts label only some of their objects. */
+static bool starts_chart(const struct kube *k, size_t first)
+{
+    const void *file = k->objects[first]->root->source;
+    for (size_t i = first; i < k->objects_n && k->objects[i]->root->source == file; i++)
+        if (!k->objects[i]->left_out && is_from_helm(k->objects[i]))
+            return true;
+    return false;
+}
+
 void kube_read_data(struct kube *k)
 {
+    bool in_chart = false;
     for (size_t i = 0; i < k->objects_n; i++) {
         struct kube_object *object = k->objects[i];
         const bool secret = str_equal(object->kind, "Secret");
-        if (!object->left_out && (secret || str_equal(object->kind, "ConfigMap")))
-            read_object(k, object, secret);
+        if (i == 0 || object->root->source != k->objects[i - 1]->root->source)
+            in_chart = starts_chart(k, i);
+        if (object->left_out || !(secret || str_equal(object->kind, "ConfigMap")))
+            continue;
+        read_object(k, object, secret);
+        object->data->in_chart = in_chart;
     }
 }
 
@@ -270,31 +302,6 @@ static const char *define_external(struct kube *k, const struct kube_entry *entr
     return source;
 }
 
-/* Helm draws values at each rendering, since it cannot look up those of the last one. */
-static bool is_from_helm(const struct kube_object *object)
-{
-    static const char *const marks[][2] = {{"app.kubernetes.io/managed-by", "Helm"},
-                                           {"heritage", "Helm"},
-                                           {"helm.sh/chart"},
-                                           {"chart"}};
-    const struct yaml *labels = yaml_get(yaml_get(object->root, "metadata"), "labels");
-    for (size_t i = 0; i < ARRAY_SIZE(marks); i++) {
-        const struct yaml *label = yaml_get(labels, marks[i][0]);
-        if (label && (!marks[i][1] || str_equal(label->text, marks[i][1])))
-            return true;
-    }
-    return object->rendered;
-}
-
-/* Many charts label only some of their objects. */
-static bool is_in_chart(struct kube *k, const struct kube_object *secret)
-{
-    KUBE_EACH (k, NULL, object)
-        if (object->root->source == secret->root->source && is_from_helm(object))
-            return true;
-    return false;
-}
-
 const char *kube_entry_source(struct kube *k, struct kube_entry *entry)
 {
     const struct kube_data *data = entry->data;
@@ -302,13 +309,13 @@ const char *kube_entry_source(struct kube *k, struct kube_entry *entry)
         return entry->source;
     if (!entry->value)
         return entry->source = define_external(k, entry);
-    if (data->secret && entry->at->kind == YAML_NULL && !is_in_chart(k, data->object))
+    if (data->secret && entry->at->kind == YAML_NULL && !data->in_chart)
         kube_warn(k, entry->at,
                   "is empty; a value that starts with '#' or '&' needs quotes, and so does 'null'");
     entry->source =
         define(k, entry->at, data->secret, kube_printf(k, "%s.%s", data->name, entry->key),
                entry->value, entry->len);
-    if (data->secret && entry->len > 0 && is_in_chart(k, data->object) &&
+    if (data->secret && entry->len > 0 && data->in_chart &&
         drawn_secret_is_possible(entry->key, drawn_secret_trim(entry->value, entry->len)))
         kube_put_bool(k, kube_put_key_map(k, kube_peek(k->compose, "secrets"), entry->source, NULL),
                       "x-wherry.keep", NULL, true);

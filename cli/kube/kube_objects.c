@@ -19,12 +19,39 @@ const struct kube_object *kube_next(const struct kube *k, const char *kind, size
     return NULL;
 }
 
+static int compare_identities(const struct kube_object *a, const struct kube_object *b)
+{
+    int order = strcmp(a->name, b->name);
+    order = order ? order : strcmp(a->kind, b->kind);
+    return order ? order : strcmp(a->namespace, b->namespace);
+}
+
+/* Duplicates keep their order. */
+static int compare_places(const void *a, const void *b)
+{
+    struct kube_object **x = *(struct kube_object * *const *)a,
+                       **y = *(struct kube_object * *const *)b;
+    const int order = compare_identities(*x, *y);
+    return order ? order : (x > y) - (x < y);
+}
+
 const struct kube_object *kube_find(const struct kube *k, const char *kind, const char *namespace,
                                     const char *name)
 {
-    KUBE_EACH (k, kind, object)
-        if (str_equal(object->name, name) && str_equal(object->namespace, namespace))
-            return object;
+    const struct kube_object wanted = {.kind = kind, .namespace = namespace, .name = name};
+    size_t low = 0, high = k->objects_n;
+    if (!namespace || !name)
+        return NULL;
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+        if (compare_identities(*k->sorted[middle], &wanted) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    for (; low < k->objects_n && compare_identities(*k->sorted[low], &wanted) == 0; low++)
+        if (!(*k->sorted[low])->left_out)
+            return *k->sorted[low];
     return NULL;
 }
 
@@ -105,9 +132,13 @@ void kube_accept_metadata(struct kube *k, const struct yaml *metadata)
 void kube_objects_settle(struct kube *k)
 {
     const char *namespace = default_namespace(k);
-    for (size_t i = 0; i < k->objects_n; i++)
+    k->sorted = kube_own(k, mem_alloc(k->objects_n + 1, sizeof(*k->sorted)));
+    for (size_t i = 0; i < k->objects_n; i++) {
         if (!k->objects[i]->namespace)
             k->objects[i]->namespace = namespace;
+        k->sorted[i] = &k->objects[i];
+    }
+    qsort(k->sorted, k->objects_n, sizeof(*k->sorted), compare_places);
     for (size_t i = 0; i < k->objects_n; i++) {
         struct kube_object *object = k->objects[i];
         if (object->left_out)

@@ -81,8 +81,9 @@ struct kube {
     struct compose_tree_file *files; /* the config and secret files that the document refers to */
     size_t files_n;
     /* Private: */
-    size_t values_n;         /* the keys and values read so far, limited by KUBE_VALUES_MAX */
-    size_t bytes;            /* the total size of their text */
+    struct kube_object ***sorted; /* the places in @objects, by name, kind and namespace */
+    size_t values_n;              /* the keys and values read so far, limited by KUBE_VALUES_MAX */
+    size_t bytes;                 /* the total size of their text */
     size_t inline_bytes;     /* the size of the configs written inline in the Compose document */
     struct kube_node *nodes; /* a linked list of all YAML nodes, used to free them */
     void **owned;            /* the memory given to kube_own() */
@@ -93,7 +94,8 @@ struct kube {
 
 /* --- objects (kube_objects.c) ---------------------------------------------------------------- */
 
-/* Return the object with this @kind, @namespace and @name, or NULL. */
+/* Return the object with this @kind, @namespace and @name, or NULL. Call it only after
+ * kube_objects_settle(). */
 const struct kube_object *kube_find(const struct kube *k, const char *kind, const char *namespace,
                                     const char *name);
 
@@ -263,7 +265,7 @@ struct kube_data {
     /* The Compose secrets that were made from this Secret for routes: a TLS certificate, and a list
      * of users for basic authentication. Each is NULL until a route needs it. */
     const char *as_certificate, *as_users;
-    bool used; /* private */
+    bool used, in_chart; /* private */
 };
 
 /* Return the content of the Secret (if @secret) or ConfigMap @name, or NULL if it is not in the

@@ -69,10 +69,11 @@ static bool selects(struct kube *k, const struct yaml *selector, const struct ku
         const struct yaml *label = yaml_get(pod->labels, key);
         if (label && str_equal(label->text, value))
             continue;
+        if (!str_equal(pod->object->kind, "StatefulSet"))
+            return false;
         cleanup_free char *prefix =
             str_equal(key, POD_NAME_LABEL) ? str_printf("%s-", pod->object->name) : str_copy("");
-        if (!str_equal(pod->object->kind, "StatefulSet") ||
-            !kube_matches(key, POD_NAME_LABEL " " POD_INDEX_LABEL) || !str_starts(value, prefix) ||
+        if (!kube_matches(key, POD_NAME_LABEL " " POD_INDEX_LABEL) || !str_starts(value, prefix) ||
             value[strlen(prefix) + strspn(value + strlen(prefix), "0123456789")])
             return false;
         replica = selector->pairs[i].value;
@@ -100,9 +101,8 @@ static void select_pods(struct kube *k, struct kube_service *service, const stru
     for (int jobs = 0; jobs <= 1 && service->pods_n == 0; jobs++)
         for (size_t i = 0; i < k->pods_n; i++) {
             struct kube_pod *pod = k->pods[i];
-            if (kube_pod_is_job(pod) != jobs ||
-                !str_equal(pod->object->namespace, service->object->namespace) ||
-                !selects(k, selector, pod))
+            if (!str_equal(pod->object->namespace, service->object->namespace) ||
+                !selects(k, selector, pod) || kube_pod_is_job(pod) != jobs)
                 continue;
             any = true;
             if (serves_a_port(service, pod))
