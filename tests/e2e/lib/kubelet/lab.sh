@@ -133,13 +133,16 @@ users: [{name: admin, user: {token: "$token"}}]
 YAML
 }
 
+# KUBE_ADMITS_ACCOUNTS=1 gives pods a service account, which then needs a controller to create it.
 kube_api_up() {
+    local disabled=TaintNodesByCondition
+    [ -n "${KUBE_ADMITS_ACCOUNTS:-}" ] || disabled+=,ServiceAccount
     kube_start etcd etcd --data-dir /var/lib/etcd --log-level error
     kube_start apiserver kube-apiserver --etcd-servers http://127.0.0.1:2379 --cert-dir certs \
         --advertise-address $KUBE_ADDRESS --service-cluster-ip-range 203.0.113.0/24 \
         --token-auth-file tokens.csv --service-account-issuer https://lab \
         --service-account-key-file accounts.key --service-account-signing-key-file accounts.key \
-        --disable-admission-plugins ServiceAccount,TaintNodesByCondition --allow-privileged \
+        --disable-admission-plugins $disabled --allow-privileged \
         --kubelet-preferred-address-types InternalIP --enable-priority-and-fairness=false
 }
 

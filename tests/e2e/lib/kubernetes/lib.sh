@@ -30,11 +30,15 @@ converts_to_the_same() { # converts_to_the_same MANIFESTS STACK [OPTION...]: for
     file=$(convert_to_compose "$@") && nothing_to_do "$file" "$2"
 }
 
+need_program() { # need_program PROGRAM CONDA-PACKAGE
+    PATH=$PATH:$top/build/$1/bin
+    command -v "$1" >/dev/null || micromamba create -q -y -p "$top/build/$1" -c conda-forge "$2" >&2 ||
+        skip_all "it needs $1 on PATH, or micromamba"
+}
+
 need_helm() {
-    PATH=$PATH:$top/build/helm/bin
     export KUBECONFIG=/dev/null
-    command -v helm >/dev/null || micromamba create -q -y -p "$top/build/helm" -c conda-forge kubernetes-helm >&2 ||
-        skip_all "it needs helm on PATH, or micromamba"
+    need_program helm kubernetes-helm
 }
 
 # by_hand APP: takes the steps that an application of the sample needs, and sets manifests and options
