@@ -6,7 +6,7 @@
 # own user, VOLUME, HEALTHCHECK and STOPSIGNAL. Packages are unpacked aside; nothing is installed.
 #
 #   images.sh OUT-DIR NAME...     postgres, mariadb, wordpress, prometheus, node-exporter, mosquitto, python,
-#                                 express, django, stand-in
+#                                 express, django, git, stand-in
 #
 # Writes apps/NAME:1 to OUT-DIR/NAME.tar, unless that is up to date. NAME-2 is apps/NAME:2, the same with one
 # more layer: the file /etc/image-version says which one runs.
@@ -191,6 +191,13 @@ config_django() {
     echo '{Cmd: ["gunicorn", "--bind", ":8000", "app"], User: "nobody", WorkingDir: "/app", Env: [path, "LANG=C.UTF-8"],
         ExposedPorts: {"8000/tcp": {}}}'
 }
+
+# What Gitea's image has besides Gitea.
+root_git() {
+    add_packages git dumb-init gettext-base
+    add_user git 1000 /var/lib/gitea/git
+}
+config_git() { echo '{Cmd: ["git"], Env: [path]}'; }
 
 # Takes the place of public images. The script stand-in/command has what each of these commands does.
 root_stand-in() {
