@@ -158,8 +158,7 @@ int vm_share_joined(const char *state, const char *jail, struct err *err);
 
 /* Connect the container @id to the running virtual machine of its pod, and show the guest its
  * files. This changes the sources of mounts in its config @guest. Call this after vm_share() has
- * built its
- * @jail. The working directory must be the bundle. */
+ * built its @jail. The working directory must be the bundle. */
 int vm_join(const char *id, const char *jail, json_t *guest, struct err *err);
 
 /* --- launch.c: these exec crun, or return once a detached program has started ----------------- */

@@ -40,10 +40,9 @@ struct sandbox_entry {
     struct cri_pods *pods;
     struct arena arena; /* has what @sandbox points to */
     atomic_int references;
-    char *runtime; /* the OCI runtime's name in the core */
-    char *dir;     /* in the run directory */
-    char
-        *guest; /* the core's ID of the container that holds its guest (sandbox_guest.h), or NULL */
+    char *runtime;    /* the OCI runtime's name in the core */
+    char *dir;        /* in the run directory */
+    char *guest;      /* the core's ID of the holder of its guest (sandbox_guest.h), or NULL */
     bool owns_cgroup; /* nobody had made its cgroup, so nobody else removes it */
 
     pthread_mutex_t busy;
