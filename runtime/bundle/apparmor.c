@@ -102,6 +102,12 @@ static bool is_loaded(const char *name)
            (str_starts(list.data, line + 1) || strstr(list.data, line));
 }
 
+bool apparmor_lacks_profile(const char *name)
+{
+    cleanup_buf struct buf list = BUF_INIT;
+    return file_read(SECURITYFS "/profiles", FILE_MAX, &list, NULL) == 0 && !is_loaded(name);
+}
+
 static int run_parser(struct err *err)
 {
     static const char *const argv[] = {"apparmor_parser", "--replace", "--skip-cache", "--quiet",

@@ -49,6 +49,9 @@ char *apparmor_profile_of(const struct runtime *rt, const char *id);
 /* Return true if the kernel runs AppArmor. */
 bool apparmor_is_enabled(void);
 
+/* Return true if the kernel's list of profiles can be read, and has none called @name. */
+bool apparmor_lacks_profile(const char *name);
+
 /* Load the default profile, unless this process has done so and it is still loaded. The error says
  * why that is not possible, and what to do about it. */
 int apparmor_load(struct err *err);
