@@ -24,10 +24,13 @@ struct mover {
     char *name;
     bool here;             /* still */
     char *line;            /* how it is with it */
+    char *stays_for;       /* why its last move failed, or NULL */
     bool waits;            /* for a node */
     int64_t held_since_ms; /* since when it is here and waits; 0: it does not */
     bool is_explained;
-    char *copying; /* what its successor last said about copying its data; NULL: it does not */
+    bool is_restarted; /* it runs elsewhere, and did not take its memory along */
+    int64_t id;        /* of the task that was here; 0: it was not running */
+    char *copying;     /* what its successor last said about copying its data; NULL: it does not */
 };
 
 struct draining {
@@ -41,6 +44,7 @@ struct draining {
     int64_t index;
     int64_t progress_ms;   /* when a copy last made progress */
     int64_t away_since_ms; /* 0: the member answers */
+    bool live;
     bool knows_solo, solo; /* SOLO_STACK holds single containers */
 };
 
@@ -113,7 +117,14 @@ static void look(struct draining *d, const struct task_list_reply *tasks)
             continue;
         if (is_here(d, t)) {
             m->here = true;
+            m->id = str_equal(t->state, "running") ? t->id : m->id;
+            if (*str_or_empty(t->move_reason) && !*str_or_empty(t->moves_to) &&
+                !str_equal(t->move_reason, m->stays_for)) {
+                free(m->stays_for);
+                m->stays_for = str_copy(t->move_reason);
+            }
         } else if (!is_over(t) && str_equal(t->desired, "run")) {
+            m->is_restarted = m->id != 0 && t->id != 0 && t->restored_from != m->id;
             free(m->line);
             m->line = describe(t);
             m->waits = t->id == 0;
@@ -205,6 +216,18 @@ static bool is_canceled(const struct draining *d)
            !str_equal(node.availability, "drain");
 }
 
+static int on_canceled(struct draining *d, struct err *err)
+{
+    progress_clear(&d->progress);
+    for (const struct mover *m = d->movers; d->live && m < d->movers + d->n; m++)
+        if (m->here && m->stays_for)
+            cli_warn("%s stays on %s: %s", m->name, d->node, m->stays_for);
+    return err_set(
+        err, ERR_CONFLICT,
+        "the drain of %s was canceled, and it still has tasks; see 'wherry cluster events'",
+        d->node);
+}
+
 static int turn(struct draining *d, bool *ret_looked, struct err *err)
 {
     struct task_list_reply tasks;
@@ -227,10 +250,7 @@ static int turn(struct draining *d, bool *ret_looked, struct err *err)
     if (d->left == 0 && look_at_slots(d, err) < 0)
         return on_call_failed(d, err);
     if (d->left > 0 && is_canceled(d))
-        return err_set(
-            err, ERR_CONFLICT,
-            "the drain of %s was canceled, and it still has tasks; see 'wherry cluster events'",
-            d->node);
+        return on_canceled(d, err);
     explain_waits(d);
     show(d);
     *ret_looked = true;
@@ -247,6 +267,8 @@ static void say_rest(const struct draining *d)
                      str_or_empty(m->line));
         else if (m->waits)
             cli_warn("%s", m->line);
+        else if (d->live && m->is_restarted)
+            cli_warn("%s has restarted without its memory", m->name);
     }
     for (size_t i = 0; i < d->slots.volumes_n; i++) {
         const struct slot_volume_info *volume = &d->slots.volumes[i];
@@ -330,12 +352,13 @@ int drain_node(struct cli *cli, const char *name, bool yes, bool live, int64_t t
                       &node, err);
     if (rv < 0)
         return rv;
-    struct draining d = {.cli = cli, .node = node.name};
+    struct draining d = {.cli = cli, .node = node.name, .live = live};
     rv = wait_until_empty(&d, timeout_ms, err);
     for (size_t i = 0; i < d.n; i++) {
         free(d.movers[i].name);
         free(d.movers[i].line);
         free(d.movers[i].copying);
+        free(d.movers[i].stays_for);
     }
     free(d.movers);
     record_release(&slot_list_reply_type, &d.slots);

@@ -29,6 +29,10 @@ static int run_drain(struct cli *cli, const void *options, int words_n, char **w
 {
     const struct drain_options *o = options;
     (void)words_n;
+    if (o->dry_run && o->live)
+        return err_set(err, ERR_INVALID,
+                       "--dry-run cannot be combined with --live; without --yes, the drain asks "
+                       "before any task would lose its memory");
     if (o->dry_run)
         return plan_foresee(
             cli, &(struct dry_run_request){.action = (char *)(uintptr_t) "drain", .name = words[0]},

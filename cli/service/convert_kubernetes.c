@@ -68,6 +68,28 @@ static int write_files(const char *output, const char *stack,
     return 0;
 }
 
+/* Warn of each secret that the manifests repeat outside their Secrets. True if there is one. */
+static bool mention_copies(const struct kube_converted *converted)
+{
+    enum {
+        TELLING_BYTES = 8, /* a shorter value is too likely a word */
+    };
+    bool any = false;
+    for (size_t i = 0; i < converted->files_n; i++) {
+        const struct compose_tree_file *file = &converted->files[i];
+        const char *value = str_or_empty(file->data.data);
+        const size_t len = strcspn(value, "\r\n");
+        if (!file->secret || len < TELLING_BYTES || len + strlen("\r\n") < file->data.len ||
+            !memmem(converted->text.data, converted->text.len, value, len))
+            continue;
+        cli_warn("the value of %s is in the Compose file too, because the manifests repeat it "
+                 "outside a Secret; check that before you share the file",
+                 file->path + strlen("./"));
+        any = true;
+    }
+    return any;
+}
+
 /* A stack belongs to the folder that it was deployed from. */
 static void mention_adopt(const char *output, const struct compose_project *project)
 {
@@ -109,7 +131,8 @@ static int write_project(struct cli *cli, const struct options *o,
         return err->code;
     if (output)
         mention_adopt(output, project);
-    if (to_file && file_write(output, text->data, text->len, 0644, err) < 0)
+    const mode_t mode = mention_copies(converted) ? 0600 : 0644;
+    if (to_file && file_write(output, text->data, text->len, mode, err) < 0)
         return err->code;
     if (cli->json)
         print_json(cli, project->name, converted);
@@ -144,7 +167,7 @@ const struct command command_convert = {
     .summary = "translate Kubernetes manifests into a Compose file",
     .details = "Print the Compose file that does the same as the manifests. Deploying it after\n"
                "the manifests changes nothing. No cluster is needed.\n\n"
-               "Secrets are never printed. If the output goes to a file, they are written to\n"
+               "Secrets are not printed. If the output goes to a file, they are written to\n"
                "the directory STACK.secrets next to it, which only you can read. Large or\n"
                "binary configs are written to STACK.configs.",
     .examples = "  wherry convert -f manifests/ -o compose.yaml shop\n"

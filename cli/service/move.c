@@ -27,6 +27,7 @@ struct moving {
     char *name;
     int64_t task_id; /* of the one that goes */
     char *from;
+    bool live;
     char *copying;       /* what its successor last said about copying its data */
     int64_t progress_ms; /* when that was new */
     struct progress progress;
@@ -69,6 +70,11 @@ static int look(struct moving *m, const struct task_list_reply *tasks, bool *ret
         return err_set(err, ERR_FAILED,
                        "%s could not move, and runs on %s again; see 'wherry cluster events'",
                        m->name, m->from);
+    if (*ret_done && m->live && next->restored_from != m->task_id)
+        return err_set(err, ERR_FAILED,
+                       "%s runs on %s, but it may have lost its memory, because the move was "
+                       "interrupted; see 'wherry cluster events'",
+                       m->name, next->node);
     if (held && task_is_getting_data(held) && !str_equal(held->message, m->copying)) {
         free(m->copying);
         m->copying = str_copy(held->message);
@@ -169,7 +175,7 @@ static int run_move(struct cli *cli, const void *options, int words_n, char **wo
 {
     const struct move_options *o = options;
     struct empty reply;
-    struct moving m = {.cli = cli, .name = words[0]};
+    struct moving m = {.cli = cli, .name = words[0], .live = o->live};
     struct task_move_request request = {
         .name = words[0], .node = words_n > 1 ? words[1] : (char *)(uintptr_t) "", .live = o->live};
     int rv = find_old(cli, words[0], &m, err);

@@ -528,18 +528,19 @@ struct task_info {
     int64_t revision;
     int64_t created_ms;
     int64_t state_ms;
-    char *moves_to;      /* a member's name, "another member"; "": it stays */
-    char *move_reason;   /* why it moves, or why it did not */
-    bool away;           /* its node is down: all this is what that last said */
-    char *reason;        /* of @message (base/reason.h) */
-    bool failing;        /* `wherry status` reports it, even if it is running right now */
-    bool sleeping;       /* it is running, as far as @state goes, and the next request wakes it */
-    int64_t sleeping_ms; /* since when */
-    char *last_failure;  /* why a run failed, until the task has recovered; "": none has */
-    char *summary;       /* @message and @last_failure in one line, for people */
-    char *standing;      /* as task_standing_names; "": the node's release is older than 0.11.0 */
-    int64_t job_run;     /* the number of its job's run; 0: it belongs to none */
-    bool earlier;        /* it is from its node's history (logs.kept), and ended at @state_ms */
+    char *moves_to;        /* a member's name, "another member"; "": it stays */
+    char *move_reason;     /* why it moves, or why it did not */
+    int64_t restored_from; /* the ID of the task whose memory it has taken over; 0: none */
+    bool away;             /* its node is down: all this is what that last said */
+    char *reason;          /* of @message (base/reason.h) */
+    bool failing;          /* `wherry status` reports it, even if it is running right now */
+    bool sleeping;         /* it is running, as far as @state goes, and the next request wakes it */
+    int64_t sleeping_ms;   /* since when */
+    char *last_failure;    /* why a run failed, until the task has recovered; "": none has */
+    char *summary;         /* @message and @last_failure in one line, for people */
+    char *standing;        /* as task_standing_names; "": the node's release is older than 0.11.0 */
+    int64_t job_run;       /* the number of its job's run; 0: it belongs to none */
+    bool earlier;          /* it is from its node's history (logs.kept), and ended at @state_ms */
 } RECORD(task_info);
 
 struct task_list_reply {

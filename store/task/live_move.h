@@ -38,8 +38,9 @@ enum live_phase {
 
 struct live_move {
     enum live_phase phase;
-    int64_t other_task; /* the ID of the successor, or of the old task */
-    int64_t index;      /* the Raft index at which the move began, which identifies it */
+    /* The ID of the successor, or of the old task. A successor that was restored keeps it. */
+    int64_t other_task;
+    int64_t index; /* the Raft index at which the move began, which identifies it */
     int64_t began_ms;
 } RECORD(live_move);
 

@@ -452,6 +452,7 @@ static void describe_task(const struct picture *p, const struct task *t, const s
         .state_ms = t->state_ms,
         .moves_to = str_copy(target_of(p, t)),
         .move_reason = str_copy(str_or_empty(t->move_reason)),
+        .restored_from = t->live.phase == LIVE_NONE ? t->live.other_task : 0,
         .away = is_down(p, t->node_id),
         .sleeping = sleep_status_is_asleep(p->daemon, t),
         .standing = str_copy(task_standing_names[task_standing(s, last_run, t)]),

@@ -75,11 +75,15 @@ static int explain_failure(const struct oci_runtime *oci, const char *dir, struc
 {
     cleanup_free char *cause = checkpoint_read_error(dir, "dump.log");
     if (cause)
-        return err_set(err, ERR_UNSUPPORTED, "CRIU cannot checkpoint it: %s", cause);
-    return err_set(err, ERR_UNSUPPORTED,
-                   "%.32s cannot checkpoint: %.110s; this requires criu, an OCI runtime with "
-                   "criu support, and a kernel with CONFIG_CHECKPOINT_RESTORE",
-                   oci->version, last_line(said));
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "CRIU cannot checkpoint: %.150s; 'criu check' tests whether CRIU works on the node",
+            cause);
+    return err_set(
+        err, ERR_UNSUPPORTED,
+        "%.32s cannot checkpoint: %.80s; this requires criu, an OCI runtime with "
+        "criu support such as 'runtime: runc', and a kernel with CONFIG_CHECKPOINT_RESTORE",
+        oci->version, last_line(said));
 }
 
 int checkpoint_dump(struct runtime *rt, const char *id, const char *dir, bool leave_running,

@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
+#include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/cri/container/config.h"
 #include "runtime/cri/container/image_volumes.h"
@@ -16,6 +17,8 @@
 #include "runtime/cri/pod/table.h"
 #include "runtime/image/image.h"
 
+#include <sys/stat.h>
+
 enum {
     ONLY_RUN = 1,
 };
@@ -25,6 +28,39 @@ static int check_ready(const struct sandbox_entry *sandbox, struct err *err)
     if (sandbox_phase(sandbox) != SANDBOX_READY)
         return err_set(err, ERR_CONFLICT, "sandbox %.12s is not ready", sandbox->sandbox.id);
     return 0;
+}
+
+/* The path at which @own mounts a directory that both containers can write to, or NULL. */
+static const char *find_common_volume(const CRI(ContainerConfig) *own,
+                                      const CRI(ContainerConfig) *other)
+{
+    struct stat st;
+    for (size_t i = 0; i < own->n_mounts; i++)
+        for (size_t k = 0; k < other->n_mounts; k++) {
+            const CRI(Mount) *a = own->mounts[i], *b = other->mounts[k];
+            if (!a->readonly && !b->readonly && str_equal(a->host_path, b->host_path) &&
+                mount_probe(a->host_path, &(struct err){0}) == 0 && stat(a->host_path, &st) == 0 &&
+                S_ISDIR(st.st_mode))
+                return a->container_path;
+        }
+    return NULL;
+}
+
+/* gVisor keeps the file locks of each container apart, so two writers would corrupt a database. */
+static int check_gvisor_writers(const struct container_entry *entry,
+                                const struct cri_container *other, struct err *err)
+{
+    const struct oci_runtime *oci;
+    if (!entry->sandbox->guest || cri_container_status(other).state != CRI_RUNNING)
+        return 0;
+    if (oci_find(entry->sandbox->pods->rt, entry->sandbox->runtime, &oci, err) < 0)
+        return err->code;
+    const char *path = oci->vm ? NULL : find_common_volume(entry->container.config, other->config);
+    return path ? err_set(err, ERR_UNSUPPORTED,
+                          "container %.40s writes to the volume at %.50s too, and gVisor's file "
+                          "locks do not hold between containers; make one of the mounts readOnly",
+                          other->config->metadata->name, path)
+                : 0;
 }
 
 static int check_sibling(const struct container_entry *entry, const struct cri_container *other,
@@ -42,7 +78,7 @@ static int check_sibling(const struct container_entry *entry, const struct cri_c
                        "this pod runs one container at a time, because an earlier release started "
                        "it, and %.64s is running; recreate the pod",
                        name->name);
-    return 0;
+    return check_gvisor_writers(entry, other, err);
 }
 
 static int check_siblings(const struct container_entry *entry, struct err *err)

@@ -204,8 +204,7 @@ static int set_apparmor(const struct spec_draft *d, const struct profile *p, str
     const char *name = *p->name ? p->name : d->apparmor_profile ?: APPARMOR_DEFAULT;
     name += str_starts(name, LOCALHOST) ? strlen(LOCALHOST) : 0;
     /* The default profile is loaded at the start, and also stands in for Docker's. */
-    if (*p->name && !str_equal(name, APPARMOR_DEFAULT) && !str_equal(name, APPARMOR_DOCKER) &&
-        apparmor_lacks_profile(name))
+    if (*p->name && !apparmor_is_default(name) && apparmor_lacks_profile(name))
         return err_set(err, ERR_INVALID,
                        "the AppArmor profile %.100s is not loaded on this node; load it with "
                        "apparmor_parser",

@@ -34,11 +34,13 @@ static bool get_tasks(struct apply *apply, int64_t id, struct pair_of_tasks *ret
 
 static void put_tasks(struct apply *apply, struct pair_of_tasks *tasks, enum live_phase phase)
 {
+    const int64_t restored_from =
+        tasks->next.desired == DESIRED_RUN ? tasks->next.live.other_task : 0;
     tasks->old.live.phase = tasks->next.live.phase = phase;
     if (phase == LIVE_NONE)
         tasks->old.live = (struct live_move){0};
     if (!live_move_is_under_way(&tasks->next.live))
-        tasks->next.live = (struct live_move){0};
+        tasks->next.live = (struct live_move){.other_task = restored_from};
     apply_put(apply, TABLE_TASK, &tasks->old);
     apply_put(apply, TABLE_TASK, &tasks->next);
 }
@@ -140,6 +142,7 @@ void live_move_settle(struct apply *apply, int64_t task_id, const char *reason)
         return;
     const bool is_old = tasks.old.id == task_id, may_run = tasks.old.live.phase == LIVE_RESTORING;
     if (is_old && may_run) {
+        tasks.next.live.other_task = 0; /* its restore may still fail */
         hand_over(apply, &tasks, reason);
     } else if (is_old) {
         put_tasks(apply, &tasks, LIVE_NONE);

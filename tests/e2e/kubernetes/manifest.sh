@@ -124,4 +124,14 @@ has_one_volume() { [ "$(find "$LAB_DATA/1/volumes" -name release | wc -l)" = 1 ]
 test_case "an image's VOLUME is writable" has_release 1
 test_case "it is new in each task" has_release 2
 test_case "and is removed with its task" wait_for 30 "the removal" has_one_volume
+warns_of_a_copy() {
+    "$WHERRY" convert -f - -o "$LAB_RUN/copy.yaml" copy 2>&1 <<'YAML' | grep 'copy.secrets/db.password is in the Compose file too' &&
+{apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {password: qfk9GQIL1oC09KY5}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: app}, spec: {containers: [{name: app, image: app, envFrom: [{secretRef: {name: db}}], args: [qfk9GQIL1oC09KY5]}]}}
+YAML
+        stat -c %a "$LAB_RUN/copy.yaml" | grep -x 600
+}
+test_case "convert warns of a secret that the manifests repeat" warns_of_a_copy
+
 finish

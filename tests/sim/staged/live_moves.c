@@ -50,7 +50,7 @@ STAGED_RUN(live_moves_keep_the_memory_and_the_volumes_there_and_back)
     succeeds(N1, "service move --live shop.db.1 n%d", other + 1);
     within(5, has_settled());
     expect(db()->machine == other && db()->memory == memory);
-    succeeds(N1, "node drain --live n%d", other + 1);
+    expect(!lines(succeeds(N1, "node drain --live n%d", other + 1), "without its memory"));
     within(5, has_settled());
     expect(db()->machine != other && db()->memory == memory);
     succeeds(N1, "restart shop.db");
@@ -65,7 +65,7 @@ static void expect_failed_move(const char *trait, const char *message)
     expect(lines(exits(5, N1, "service move --live shop.db.1"), "stays on n%d: %s", home + 1,
                  message));
     within(5, has_settled());
-    expect(lines(exits(5, N1, "node drain --live n%d", home + 1), "drain .* was canceled"));
+    expect(lines(exits(5, N1, "node drain --live n%d", home + 1), "stays on n.: %s", message));
     within(5, has_settled());
     expect(db()->machine == home && db()->memory == memory);
     succeeds(N1, "restart shop.db");
@@ -88,7 +88,7 @@ STAGED_RUN(live_moves_are_refused_or_asked_about_if_memory_cannot_go_along)
     expect(lines(wherry(N1, "service move --live shop.db.1")->output, "because it has a terminal"));
     expect(lines(exits(12, N1, "node drain --live n%d", home + 1), "shop.db.1 would restart"));
     expect(db()->machine == home);
-    succeeds(N1, "node drain --live --yes n%d", home + 1);
+    expect(lines(succeeds(N1, "node drain --live --yes n%d", home + 1), "without its memory"));
     within(10, has_settled() && db()->machine != home);
 }
 
@@ -173,4 +173,16 @@ STAGED_RUN(live_moves_are_not_undone_by_a_daemon_that_starts_from_an_old_state)
     isolate(home, false);
     within(30, has_settled());
     expect(db()->machine == to && db()->memory == memory);
+}
+
+STAGED_RUN(live_moves_that_lose_the_memory_with_the_old_node_say_so)
+{
+    const int home = begin_with("", ""), to = (home + 1) % 3;
+    declare_fault();
+    struct user_command *move = wherry_start(to, "service move --live shop.db.1 n%d", to + 1);
+    for (const int64_t end_ms = world->now_ms + 10000; !is_paused_on(home); pass_time(1))
+        expect(world->now_ms < end_ms);
+    machine_cut_power(home);
+    const struct user_command *ended = wherry_await(move);
+    expect(ended->status != 0 && lines(ended->output, "may have lost its memory"));
 }

@@ -41,7 +41,7 @@ def guest_cases(node, handler, kernel):
 
     node.output(pod, "echo init | tee /shared/file >/dev/shm/file", mounts=SHARED)
     side = launch_sidecar(0)
-    main = node.launch(pod, serve(80, "main"), mounts=SHARED)
+    main = node.launch(pod, serve(80, "main"), mounts=[{**SHARED[0], "readonly": True}])
 
     @case
     def containers_share_localhost_a_volume_and_dev_shm_but_not_files_or_processes():
@@ -54,6 +54,11 @@ def guest_cases(node, handler, kernel):
         same(rest, ["init", "side", "init", "side", "main", "guest", "1"])
         same((node.logs(main), node.logs(side)), ("main\nup", "side\nup"))
         same(len(node.ListContainers().containers), 3)
+
+    if handler != "vm":
+        @case
+        def a_second_writer_of_a_volume_is_refused_because_locks_would_not_hold():
+            fails("UNIMPLEMENTED", "make one of the mounts readOnly", node.create, pod, mounts=SHARED)
 
     @case
     def each_container_has_its_own_exit_code_terminal_and_failure():
