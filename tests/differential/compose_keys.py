@@ -71,6 +71,7 @@ TABLES = {
     "compose_probes.c http_keys": "services.x-wherry.probe.http services.x-wherry.readiness.http services.x-wherry.liveness.http services.x-wherry.startup.http",
     "compose_probes.c probe_keys": "services.x-wherry.probe",
     "compose_probes.c tcp_keys": "services.x-wherry.probe.tcp services.x-wherry.readiness.tcp services.x-wherry.liveness.tcp services.x-wherry.startup.tcp",
+    "compose_pod.c pod_keys": "services.x-wherry.pod",
     "compose_stateful.c keys": "services.x-wherry.stateful",
     "compose_service_names.c name_keys": "services.x-wherry.names",
     "compose_service_names.c port_keys": "services.x-wherry.service-ports",
