@@ -207,7 +207,7 @@ int checkpoint_dump(struct runtime *rt, const char *id, const char *dir, bool le
     cleanup_free char *images = str_printf("%s/" CHECKPOINT_IMAGES, dir);
     cleanup_free char *path = str_printf("%s/memory", images);
     (void)leave_running, (void)lock_fd;
-    fiber_sleep(world_below(2 * START_MAX_MS));
+    fiber_sleep(world_below(INT64_C(2) * START_MAX_MS));
     const struct box *b = box_running(id, err);
     if (!b || boundary_may_fail("checkpoint", err) < 0 ||
         container_record_load(rt, id, &record, err) < 0 || file_mkdirs(images, 0700, err) < 0)
