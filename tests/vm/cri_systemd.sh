@@ -53,7 +53,7 @@ rm -r "$files"
 
 for stage in "${stages[@]}"; do
     boot "$stage" "file=$disk,cache=unsafe,snapshot=on"
-    await 3600 "$stage" DONE
+    await 7200 "$stage" DONE
     end
 done
 rm "$disk"

@@ -147,7 +147,8 @@ serve_stand_ins() {
 }
 run_critest() { # run_critest SERVICE SOCKET
     systemctl restart "$1" && wait_for 30 test -S "${2#unix://}" &&
-        critest --runtime-endpoint "$2" "${CRITEST_OPTIONS[@]}" --ginkgo.json-report "/root/$1.json" >"/root/$1.log" 2>&1
+        critest --runtime-endpoint "$2" "${CRITEST_OPTIONS[@]}" --ginkgo.v --ginkgo.json-report "/root/$1.json" 2>&1 |
+        sed -un 's/^\[k8s.io\]/#/p' # the names of the cases, since a run takes half an hour
     echo "# $1: $(critest_counts "/root/$1.json")"
     jq -r '.[].SpecReports[] | select(.State == "failed") | "# \(.LeafNodeText): \(.Failure.Message | gsub("\\s+"; " ") | .[:500])"' "/root/$1.json"
 }

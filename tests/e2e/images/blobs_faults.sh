@@ -63,7 +63,15 @@ wait_for 20 "n3 to reach n2" w 3 image ls --node n2
 wait_for 10 "host 3 without the image" drop 3 "$image"
 head -c 12M /dev/urandom | dd of="$(blob 2 "$noise_largest")" bs=1M seek=2 conv=notrunc 2>/dev/null
 test_case "the damage is there" not right 2 "$noise_largest"
-test_case "a damaged copy does not get in the way" w 3 image pull "$image"
+# Unless it is slowed down, n1 may send every piece before n2 has answered.
+slow 1 12mbit
+w 3 image pull "$image" >"$LAB_RUN/pull" 2>&1 &
+pull=$!
+test_case "pieces of it arrive" wait_for 30 "a part" part_has 3 "$noise_largest" $((14 << 20))
+fast 1
+ended=false
+wait $pull && ended=true
+test_case "a damaged copy does not get in the way" eval "cat '$LAB_RUN/pull'; $ended"
 test_case "what came is right" right 3 "$noise_largest"
 test_case "whose it was is said" grep -q "n2 sent invalid data" "$LAB_RUN/3.log"
 test_case "of the others it is not" exits 1 grep -q "n1 sent invalid data" "$LAB_RUN/3.log"
