@@ -388,7 +388,14 @@ struct task {
     bool move_is_optional FIELD(.since = 11); /* nobody waits for @move_to, as in rebalancing */
     bool move_is_live FIELD(.since = 11);     /* it is to take its memory to @move_to */
     struct live_move live FIELD(.since = 11);
+    int64_t move_group FIELD(.since = 11); /* of the named volumes that go with its live move */
 } RECORD(task);
+
+/* Return true if a live move of @task, or of the task that it replaces, has begun to copy data. */
+static inline bool task_moves_live(const struct task *task)
+{
+    return live_move_is_under_way(&task->live) || task->move_group != 0;
+}
 
 /* The task that @task runs beside, for its network or other namespaces; 0: none. */
 static inline int64_t task_beside(const struct task *task)

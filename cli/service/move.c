@@ -186,7 +186,7 @@ static int run_move(struct cli *cli, const void *options, int words_n, char **wo
                words_n > 1 ? " to " : "", words_n > 1 ? words[1] : "");
     else if (rv == 0)
         rv = await(&m, o->timeout_ms, err);
-    if (rv == ERR_CONFLICT && m.from)
+    if (rv == ERR_CONFLICT && m.from && !o->live)
         advise(&m, request.node, err);
     free(m.from);
     free(m.copying);
@@ -203,8 +203,9 @@ const struct command command_move = {
                "are copied while the task runs, and it stops first for the last changes.\n"
                "\n"
                "With --live, the task is paused and goes on with its memory on the other node.\n"
-               "This is experimental, and requires CRIU on both nodes. If it fails, the task\n"
-               "goes on where it was.",
+               "Named volumes that only it uses go along, if NODE is given. This is\n"
+               "experimental, and requires CRIU on both nodes. If it fails, the task goes on\n"
+               "where it was.",
     .examples = "  wherry service move app.web.2 n3\n"
                 "  wherry service move --live app.cache.1 n2\n",
     .options =

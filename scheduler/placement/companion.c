@@ -13,20 +13,6 @@ bool service_is_companion(const struct service *service)
     return *spec_beside(&service->spec) != '\0';
 }
 
-bool companion_is_with(const struct service *companion, const struct service *host)
-{
-    const struct spec *spec = &companion->spec;
-    if (!str_equal(spec_beside(spec), host->name))
-        return false;
-    if (!*str_or_empty(spec->network_stack))
-        return companion->stack_id == host->stack_id;
-    /* Only services that have a container_name are checked for companions in other stacks
-     * (node/security/auth/takeover_risks.c). */
-    bool named = *str_or_empty(host->spec.container_name) || spec_is_standalone(&host->spec);
-    return str_equal(spec->network_stack, host->stack) && (named || spec_is_standalone(spec)) &&
-           !host->spec.options.network_host && !*str_or_empty(host->spec.network_of);
-}
-
 static const struct service_tasks *find_host(const struct lookup *lookup,
                                              const struct service *service)
 {

@@ -11,14 +11,12 @@
 #define WHERRY_SCHEDULER_PLACEMENT_COMPANION_H
 
 #include "scheduler/planner.h"
+#include "store/spec/sidecars.h"
 
 #include <stddef.h>
 
 /* True when @service is one. */
 bool service_is_companion(const struct service *service);
-
-/* True when @companion runs beside @host. */
-bool companion_is_with(const struct service *companion, const struct service *host);
 
 /* The task that one in @slot of @service, a companion, is to be beside: it has started unless the
  * companion starts first, the plan does not end it, and of two it is the newer. NULL: there is none

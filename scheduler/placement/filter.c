@@ -54,6 +54,15 @@ static bool is_room_anywhere(const struct demand *demand, const struct lookup *l
     return false;
 }
 
+/* Return the node to which a live move is taking the volumes of @tenant, or 0. */
+static int64_t find_next_home(const struct tenant *tenant)
+{
+    for (size_t i = 0; tenant && tenant->service->spec.replicas == 1 && i < tenant->tasks->n; i++)
+        if (tenant->tasks->tasks[i]->move_group != 0 && tenant->tasks->tasks[i]->move_to > 0)
+            return tenant->tasks->tasks[i]->move_to;
+    return 0;
+}
+
 void demand_init(struct demand *demand, const struct lookup *lookup, const struct service *service,
                  const struct spec *spec)
 {
@@ -75,8 +84,7 @@ void demand_init(struct demand *demand, const struct lookup *lookup, const struc
     }
     int64_t tied =
         demand->homeless && demand->home == HOME_ANY ? volume_affinity_tied(lookup, service) : 0;
-    if (tied)
-        demand->home = tied;
+    demand->home = find_next_home(demand->tenant) ?: tied ?: demand->home;
     if (demand->copy_bytes > 0 &&
         (!demand->tenant || demand->home != HOME_ANY || !is_room_anywhere(demand, lookup)))
         demand->copy_bytes = 0;

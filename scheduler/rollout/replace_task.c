@@ -142,6 +142,21 @@ static bool moves_live(const struct slots *slots, const struct slot *slot, int64
            !live_move_obstacle(service, old, view->services, view->services_n);
 }
 
+/* A task whose named volumes are on their way moves live or not at all. Returns true if its move is
+ * canceled for that. */
+static bool cancels_live_move(struct slots *slots, const struct slot *slot)
+{
+    const struct view *view = slots->planner->view;
+    const struct task *old = slot->task;
+    const char *obstacle =
+        old->move_group == 0
+            ? NULL
+            : live_move_obstacle(slots_service(slots), old, view->services, view->services_n);
+    if (obstacle && !task_is_terminal(old->state))
+        planner_move(slots->planner, slots_service(slots), old, 0, "%s", obstacle);
+    return obstacle && !task_is_terminal(old->state);
+}
+
 bool replace_must_finish(const struct planner *planner, const struct service *service,
                          const struct task *task, enum replace_cause cause)
 {
@@ -533,7 +548,8 @@ bool replace_task(struct slots *slots, struct slot *slot, enum replace_cause cau
     const bool overlaps = !moves_live(slots, slot, revision) &&
                           starts_first(slots->planner, service, old, revision, cause);
     const bool is_forced = cause == REPLACE_MOVE && slot->node->availability == AVAILABLE_DRAIN;
-    if (awaits_work(slots, slot, cause) || (!is_over && slot->blocked) ||
+    if (cancels_live_move(slots, slot) || awaits_work(slots, slot, cause) ||
+        (!is_over && slot->blocked) ||
         companion_goes_with_host(&slots->planner->lookup, service, old))
         return false;
     if (!is_over && take_beside(slots, slot, !overlaps, &node_id)) {
@@ -601,6 +617,8 @@ void replace_hand_over(struct slots *slots)
             note_unready(slots, slot, "it does not listen on its ports yet", false);
         if (slot->state != SLOT_HELD || !slot->held ||
             (slots->held_back && !slots_is_leaving(slots, slot->task, slot->node)))
+            continue;
+        if (cancels_live_move(slots, slot))
             continue;
         if (!slot->held->ready && !task_is_terminal(slot->task->state)) {
             const char *why = str_or_empty(slot->held->message);

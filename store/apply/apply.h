@@ -324,4 +324,11 @@ int task_node_get(struct apply *apply, int64_t node_id, struct node *ret_node, s
 /* What users call a task ("app.web.2"), as a new string. */
 char *task_title(const struct task *task);
 
+/* Record that @task stays on its node, because its move has failed with @error. */
+void task_cancel_move(struct apply *apply, struct task *task, const char *error);
+
+/* Make the draining @node active again, because the move of the task @title failed with @error. */
+void node_cancel_drain(struct apply *apply, struct node *node, const char *title,
+                       const char *error);
+
 #endif

@@ -388,6 +388,7 @@ struct offsite_restore {
     struct disk_survey survey FIELD(.since = 11);
     /* The row is DONE although nothing was restored, because the node still had newer data. */
     bool survived FIELD(.since = 11);
+    int64_t live_task FIELD(.since = 11); /* the task with whose live move the volume goes */
 } RECORD(offsite_restore);
 
 enum offsite_restore_operation {

@@ -636,6 +636,8 @@ const struct offsite_restore *restore_waits_find(const struct restore_waits *wai
     for (const struct wait *w = waits->list; w && w < waits->list + waits->list_n; w++) {
         if ((id != 0 && w->row.id != id) || (is_exempt && w->row.phase == RESTORE_LOADING))
             continue;
+        if (task->move_group != 0 && task->move_group == w->row.group) /* see live_move_gate.h */
+            continue;
         if (mounts(w, task, spec) || (stage == RESTORE_BEFORE_FETCH && needs_image(w, title, task)))
             return &w->row;
         const bool holds_others =

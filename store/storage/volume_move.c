@@ -2,6 +2,7 @@
 #include "store/storage/volume_move.h"
 
 #include "base/base.h"
+#include "store/spec/sidecars.h"
 #include "store/store.h"
 #include "store/task/run_once.h"
 
@@ -13,19 +14,13 @@ static bool mounts_volume(const struct spec *spec, const char *volume)
     return false;
 }
 
-static bool runs_beside(const struct service *companion, const struct service *host)
-{
-    return str_equal(spec_beside(&companion->spec), host->name) &&
-           str_equal(spec_network_stack(&companion->spec, companion->stack), host->stack);
-}
-
 static bool joins(const struct moving_services *moving, const struct service *s, const char *volume)
 {
     bool is_tied = mounts_volume(&s->spec, volume);
     for (size_t i = 0; i < moving->list_n; i++) {
         if (moving->list[i].id == s->id)
             return false;
-        is_tied |= runs_beside(s, &moving->list[i]) || runs_beside(&moving->list[i], s);
+        is_tied |= companion_is_with(s, &moving->list[i]) || companion_is_with(&moving->list[i], s);
     }
     return is_tied && !s->removed && !mode_is_global(s->spec.mode);
 }
@@ -60,6 +55,28 @@ static bool has_task(struct store *store, const struct service *service,
 static bool is_running(const struct task *task)
 {
     return task->desired == DESIRED_RUN && task->state == TASK_RUNNING;
+}
+
+bool volume_move_has_reached(struct store *store, int64_t group, enum offsite_restore_phase phase,
+                             struct offsite_restore *ret_behind)
+{
+    struct offsite_restore *rows;
+    const struct offsite_restore *behind = NULL;
+    size_t n;
+    bool exists = false;
+    store_list(store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        if (rows[i].origin != ORIGIN_MOVE || rows[i].group != group)
+            continue;
+        exists = true;
+        if (rows[i].phase != phase || rows[i].percent < 100)
+            behind = &rows[i];
+    }
+    if (behind && ret_behind)
+        record_copy(&offsite_restore_type, behind, ret_behind);
+    const bool has_reached = exists && !behind;
+    record_free_list(&offsite_restore_type, rows, n);
+    return has_reached;
 }
 
 bool volume_move_interrupts(struct store *store, const struct service *service)

@@ -11,7 +11,9 @@
  *     DONE       the volume has its new home, and its tasks are replaced
  *
  * The old copy is never changed, so after a failure the tasks only have to start again. A move is
- * given up as soon as one of its two nodes is down. Pure functions; the store's thread.
+ * given up as soon as one of its two nodes is down. If the volumes go with a live move, that
+ * decides when they enter the next phase (store/task/live_move.h). Pure functions; the store's
+ * thread.
  */
 #ifndef WHERRY_STORE_STORAGE_VOLUME_MOVE_H
 #define WHERRY_STORE_STORAGE_VOLUME_MOVE_H
@@ -33,6 +35,11 @@ struct moving_services {
  * where they are. Free @ret with record_release().
  */
 void volume_move_services(struct store *store, const char *volume, struct moving_services *ret);
+
+/* Return true if all moves of @group are at 100 percent of @phase. Otherwise one that is not, if
+ * any, is copied to @ret_behind, which may be NULL. */
+bool volume_move_has_reached(struct store *store, int64_t group, enum offsite_restore_phase phase,
+                             struct offsite_restore *ret_behind);
 
 /* Return true if a move would interrupt @service, because it has a running task that is not being
  * stopped. */

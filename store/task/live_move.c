@@ -5,12 +5,12 @@
 #include "base/container/device_request.h"
 #include "base/container/vm_options.h"
 #include "store/model.h"
+#include "store/spec/sidecars.h"
 
 static bool has_companion(const struct service *service, const struct service *all, size_t n)
 {
     for (const struct service *s = all; s < all + n; s++)
-        if (!s->removed && str_equal(spec_beside(&s->spec), service->name) &&
-            str_equal(spec_network_stack(&s->spec, s->stack), service->stack))
+        if (!s->removed && companion_is_with(s, service))
             return true;
     return false;
 }
@@ -36,6 +36,8 @@ const char *live_move_obstacle(const struct service *service, const struct task 
         return "it is not healthy";
     if (*spec_beside(spec) || has_companion(service, all, n))
         return "it shares a namespace with another service";
+    if (task->move_group != 0 && spec->replicas != 1)
+        return "other replicas use its volumes";
     if (options_have_vm(options) || str_equal(options->runtime, "runsc"))
         return "it has a kernel of its own";
     if (options->network_host)

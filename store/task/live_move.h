@@ -10,13 +10,17 @@
  *      └─────────────┴──────────────┴────────────┘  it has failed
  *
  *     CHECKPOINTING  the leader has begun the move; the old task is frozen and written to disk
- *     COPYING        the successor copies the checkpoint, and the last changes of the slot's
- * volumes RESTORING      the successor may run DONE           the successor has the slot and its
- * volumes, and the old task is killed
+ *     COPYING        the successor copies the checkpoint, and the volumes' last changes
+ *     RESTORING      the successor may run
+ *     DONE           the successor has the slot and the volumes, and the old task is killed
+ *
+ * Named volumes travel by a volume move (store/storage/volume_move.h), whose group both tasks have
+ * as task.move_group. It is FETCHING until the old task is frozen, then EXCHANGING, and it is DONE
+ * with the live move. Before RESTORING, if one of the two moves fails, so does the other.
  *
  * The processes never run on both nodes, because the old task is thawed only in NONE, and only the
  * successor can lead there from RESTORING, once it knows that they do not run. If either task has
- * to end in RESTORING, the old task is never thawed again.
+ * to end in RESTORING, the old task is never thawed again, and the volumes are the successor's.
  *
  * Pure functions; any thread.
  */

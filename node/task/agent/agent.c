@@ -429,6 +429,8 @@ static bool waits_at(struct agent *a, enum gate_stage stage)
         a->ready = true;
         a->wanted_ms = 0;
     }
+    if (stage == STAGE_FETCH && a->task.desired == DESIRED_READY)
+        a->ready = ruling.is_ready;
     if (ruling.by_person)
         a->attempts = a->failures = 0;
     if (gate->on_wait)

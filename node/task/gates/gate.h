@@ -44,6 +44,7 @@ struct ruling {
     bool by_person;        /* a user asked for this, and not Wherry itself */
     bool is_urgent;        /* suspend even a task that must run only once, which then fails */
     bool skips_hooks;      /* stop without waiting for other tasks, open requests or pre_stop */
+    bool is_ready;         /* the task that is replaced need not run for this wait to end */
     unsigned short reason; /* a REASON_ code of base/reason.h */
     char text[240];        /* the task's status message; if it is "", the wait is not reported */
 };

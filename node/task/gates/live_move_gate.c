@@ -15,8 +15,10 @@
 #include "node/task/agent/agent.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
+#include "node/task/storage/task_data_loss_check.h"
 #include "runtime/container/lifecycle/live_checkpoint.h"
 #include "runtime/shim/protocol.h"
+#include "store/storage/volume_move.h"
 
 #include <stdatomic.h>
 
@@ -81,6 +83,7 @@ struct live_job {
     char id[sizeof(((struct agent *)0)->id)];
     struct live_move move;
     int64_t from_node_id;
+    struct task_storage storage;
     struct err err;
     void (*done)(struct agent *a, const struct live_job *job);
 };
@@ -90,6 +93,7 @@ static void on_job_done(void *arg)
     cleanup_free struct live_job *job = arg;
     struct agent *a = job->agent;
     a->busy = false;
+    task_storage_release(&job->storage);
     if (a->daemon->stopping)
         return;
     job->done(a, job);
@@ -111,6 +115,7 @@ static void run_job(struct agent *a, void (*work)(void *),
                              .from_node_id = other.node_id,
                              .done = done};
     memcpy(job->id, a->id, sizeof(job->id));
+    task_storage_read(d, &a->spec, true, false, &job->storage);
     a->busy = true;
     daemon_job(d, POOL_OFFSITE, work, on_job_done, job);
 }
@@ -136,7 +141,10 @@ static void done_checkpoint(struct agent *a, const struct live_job *job)
 static void work_discard(void *arg)
 {
     struct live_job *job = arg;
-    live_checkpoint_discard(job->runtime, job->id, &job->err);
+    /* As at a start, this takes back the record that its volumes have moved away. */
+    if (live_checkpoint_discard(job->runtime, job->id, &job->err) == 0 &&
+        task_storage_check(job->runtime, &job->storage, &(struct err){0}) == 0)
+        task_storage_note(job->runtime, &job->storage);
 }
 
 static void done_discard(struct agent *a, const struct live_job *job)
@@ -292,8 +300,29 @@ static void step_live(struct agent *a)
     tell_leader(a);
 }
 
+/* A successor leaves its named volumes alone until they have their last changes, because preparing
+ * a container writes to them. */
+static struct ruling check_named_volumes(const struct agent *a)
+{
+    struct store *store = a->daemon->store;
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    const enum offsite_restore_phase phase =
+        live_gate_has_turn(a) ? RESTORE_EXCHANGING : RESTORE_FETCHING;
+    const bool has_reached = volume_move_has_reached(store, a->task.move_group, phase, &row);
+    if (has_reached && phase == RESTORE_EXCHANGING)
+        return RULING_GO;
+    struct ruling ruling =
+        has_reached ? ruling_of(GATE_WAIT, REASON_VOLUME_MOVING, "waits for the checkpoint")
+                    : ruling_of(GATE_WAIT, REASON_VOLUME_MOVING, "copying volume %s, %" PRId64 "%%",
+                                str_or_empty(row.destination), row.percent);
+    ruling.is_ready = has_reached;
+    return ruling;
+}
+
 static struct ruling check_live(const struct agent *a, enum gate_stage stage)
 {
+    if (stage == STAGE_FETCH && a->task.move_group != 0 && a->task.desired == DESIRED_READY)
+        return check_named_volumes(a);
     if (stage == STAGE_RUN && a->live.held_for != 0 && has_moved_away(a))
         return ruling_of(GATE_KILL, REASON_STOPPING, "it has moved to another node");
     if (stage != STAGE_START || live_gate_restores(a) ||
@@ -306,7 +335,8 @@ static struct ruling check_live(const struct agent *a, enum gate_stage stage)
 
 static void copy_checkpoint(struct agent *a)
 {
-    if (live_gate_has_turn(a) && a->live.next == LIVE_NONE && !a->live.error)
+    if (a->phase == AGENT_START && live_gate_has_turn(a) && a->live.next == LIVE_NONE &&
+        !a->live.error)
         run_job(a, work_copy, done_copy);
 }
 

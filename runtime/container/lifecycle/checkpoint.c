@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
+#include "base/log.h"
 #include "base/os/process.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
@@ -17,6 +18,7 @@
 enum {
     CHECKPOINT_MS = 300000,
     OUTPUT_MAX = 4096,
+    ERRORS_MAX = 20, /* that are logged */
 };
 
 /* The last line of what it said, which has the reason. */
@@ -38,10 +40,14 @@ char *checkpoint_read_error(const char *dir, const char *name)
     size_t size = 0;
     FILE *log = fopen(path, "re");
     /* "(00.05) Error (criu/files.c:94): TEXT". Its probes for optional programs fail quietly. */
-    while (log && !error && getline(&line, &size, log) > 0) {
+    for (int logged = 0; log && logged < ERRORS_MAX && getline(&line, &size, log) > 0;) {
         const char *mark = strstr(line, " Error (");
         const char *text = mark ? strstr(mark, "): ") : NULL;
-        if (text && !strstr(mark, "criu/util.c"))
+        if (!text || strstr(mark, "criu/util.c"))
+            continue;
+        log_warn("runtime", "CRIU:%.*s", (int)strcspn(mark, "\n"), mark);
+        logged++;
+        if (!error)
             error = str_printf("%.*s", (int)strcspn(text + 3, "\n"), text + 3);
     }
     if (log)

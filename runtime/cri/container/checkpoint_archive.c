@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
+#include "base/log.h"
 #include "base/time/clock.h"
 #include "base/tree/tar_write.h"
 #include "runtime/common/internal.h"
@@ -17,8 +18,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <jansson.h>
+#include <sys/file.h>
 #include <time.h>
 #include <unistd.h>
+
+#define WORK_DIR "archive"
+
+enum {
+    RECOVER_MS = 300000,
+    RECOVER_POLL_MS = 100,
+};
 
 /* The names in the archive, and below the working directory. */
 static const struct {
@@ -87,9 +96,15 @@ static int save_layer(struct runtime *rt, const char *id, const char *dir, struc
 
 static int save_frozen(struct runtime *rt, const char *id, const char *dir, struct err *err)
 {
+    if (file_remove_tree(dir, err) < 0 || file_mkdirs(dir, 0700, err) < 0)
+        return err->code;
+    /* The OCI runtime inherits the lock, and finishes its work even if this process dies. */
+    cleanup_close int lock = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (lock < 0 || flock(lock, LOCK_EX) < 0)
+        return err_errno(err, errno, "lock %s", dir);
     if (container_pause(rt, id, err) < 0)
         return err->code;
-    int rv = checkpoint_dump(rt, id, dir, true, -1, err);
+    int rv = checkpoint_dump(rt, id, dir, true, lock, err);
     if (rv == 0)
         rv = save_layer(rt, id, dir, err);
     container_resume(rt, id, &(struct err){0});
@@ -147,10 +162,9 @@ int cri_checkpoint_container(struct cri_call *call, const CRI(CheckpointContaine
     SCOPED_LOCK(&container_entry_of(c)->sandbox->busy);
     if (cri_container_status(c).state != CRI_RUNNING)
         return err_set(err, ERR_CONFLICT, "container %s is not running", c->id);
-    cleanup_free char *dir = container_file_path(rt, c->core_id, "archive");
-    int rv = file_remove_tree(dir, err);
-    if (rv == 0 && (rv = save_frozen(rt, c->core_id, dir, err)) == 0 &&
-        (rv = describe(rt, c, dir, err)) == 0 && (rv = pack(dir, fd, err)) == 0)
+    cleanup_free char *dir = container_file_path(rt, c->core_id, WORK_DIR);
+    int rv = save_frozen(rt, c->core_id, dir, err);
+    if (rv == 0 && (rv = describe(rt, c, dir, err)) == 0 && (rv = pack(dir, fd, err)) == 0)
         rv = cri_call_check(call, err);
     file_remove_tree(dir, NULL);
     if (rv == 0 && request->timeout > 0 && request->timeout <= INT32_MAX &&
@@ -158,4 +172,21 @@ int cri_checkpoint_container(struct cri_call *call, const CRI(CheckpointContaine
         rv = err_set(err, ERR_TIMEOUT, "the checkpoint took longer than %d s",
                      (int)request->timeout);
     return rv < 0 ? rv : publish(fd, parent, location, err);
+}
+
+void checkpoint_archive_recover(struct runtime *rt, const char *id)
+{
+    cleanup_free char *dir = container_file_path(rt, id, WORK_DIR);
+    cleanup_close int lock = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int64_t due_ms = clock_boot_ms() + RECOVER_MS;
+    struct err err;
+    if (lock < 0)
+        return;
+    log_info("cri", "resuming container %.12s after an interrupted checkpoint", id);
+    while (flock(lock, LOCK_EX | LOCK_NB) < 0 && clock_boot_ms() < due_ms)
+        usleep(RECOVER_POLL_MS * 1000);
+    if (container_resume(rt, id, &err) < 0 && err.code != ERR_NOTFOUND)
+        log_error("cri", "cannot resume container %.12s: %s", id, err.msg);
+    else
+        file_remove_tree(dir, NULL);
 }

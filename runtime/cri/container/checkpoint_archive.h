@@ -12,9 +12,15 @@
 
 #include "runtime/cri/common/call.h"
 
+struct runtime;
+
 /* Write the archive to @request->location, durably and readable only by root. It appears whole or
  * not at all, and never replaces a file. */
 int cri_checkpoint_container(struct cri_call *call, const CRI(CheckpointContainerRequest) *request,
                              CRI(CheckpointContainerResponse) *response, struct err *err);
+
+/* Resume the container @id if an earlier process has died in the middle of its checkpoint. This
+ * waits until CRIU has ended. */
+void checkpoint_archive_recover(struct runtime *rt, const char *id);
 
 #endif

@@ -10,6 +10,7 @@
 #include "runtime/container/container.h"
 #include "runtime/cri/cni/cni_config.h"
 #include "runtime/cri/common/cri.h"
+#include "runtime/cri/container/checkpoint_archive.h"
 #include "runtime/cri/container/record.h"
 #include "runtime/cri/container/status.h"
 #include "runtime/cri/pod/sandbox.h"
@@ -84,6 +85,7 @@ static int load_container(struct cri_pods *pods, const char *core_id, struct err
     }
     if (rv < 0)
         return err_wrap(err, "container %s", core_id);
+    checkpoint_archive_recover(pods->rt, core_id);
     struct container_entry *entry = container_entry_of(container);
     SCOPED_LOCK(&entry->syncing);
     status_recover(entry);

@@ -49,6 +49,22 @@ void offsite_restores_forget_ended(struct apply *apply);
 /* Advance the volume moves of @group to their next phase, if all of them are ready for it. */
 void volume_move_advance(struct apply *apply, int64_t group);
 
+/* Begin to move the named volumes of @service to @node_id, with the live move of its @task. This
+ * sets task->move_group, unless there are no such volumes. */
+int volume_move_begin_live(struct apply *apply, const struct service *service, struct task *task,
+                           int64_t node_id, struct err *err);
+
+/* Check that the volume moves of @group are at the end of @phase, and may go on. */
+int volume_move_check(struct apply *apply, int64_t group, enum offsite_restore_phase phase,
+                      struct err *err);
+
+/* Take the volume moves of @group to their next phase, without a check. */
+void volume_move_go_on(struct apply *apply, int64_t group);
+
+/* Return true if a task may be running on the copy that @row has made. Then only its live move can
+ * end @row. */
+bool volume_move_is_decided(struct apply *apply, const struct offsite_restore *row);
+
 /* Mark the volume moves of @group as failed, with the error @why. */
 void volume_move_fail(struct apply *apply, int64_t group, const struct err *why);
 

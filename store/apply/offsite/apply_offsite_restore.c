@@ -45,6 +45,8 @@ static struct err canceled_by(const char *error)
 
 static void fail(struct apply *apply, struct offsite_restore *row, struct err why)
 {
+    if (volume_move_is_decided(apply, row))
+        return;
     offsite_restore_set_error(row, &why);
     row->phase = RESTORE_FAILED;
     offsite_restore_save(apply, row);
@@ -403,6 +405,10 @@ static int cancel(struct apply *apply, const struct offsite_restore *given, stru
                               "canceling the restore would leave the volume empty: restore another "
                               "backup, or start empty with 'wherry volume abandon --force %.110s'",
                               row.destination);
+    if (volume_move_is_decided(apply, &row))
+        return err_set(err, ERR_CONFLICT,
+                       "it is too late to cancel the move of %.100s: its task is being restored",
+                       row.destination);
     if (row.phase <= RESTORE_FETCHING || row.origin == ORIGIN_MOVE) {
         fail(apply, &row, canceled_by("canceled"));
         return 0;
@@ -708,7 +714,8 @@ static void tell_group(struct apply *apply, const struct offsite_restore *row)
 static int report(struct apply *apply, struct offsite_restore *row,
                   const struct offsite_restore *next, int64_t node_id, struct err *err)
 {
-    if (row->node_id != node_id || row->modified_index != next->modified_index)
+    if (row->node_id != node_id || row->modified_index != next->modified_index ||
+        volume_move_is_decided(apply, row))
         return err_set(
             err, ERR_CONFLICT,
             "the restore of %.130s has changed in the meantime, so this progress report is ignored",

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What people do to services and tasks by hand: stop, start, restart, roll back, remove, move. */
 #include "store/apply/apply.h"
+#include "store/apply/offsite/apply_offsite.h"
 #include "store/apply/task/apply_live_move.h"
 
 #include "base/base.h"
@@ -10,6 +11,7 @@
 
 enum {
     STOP_CAUSE_LEVEL = 11,
+    MOVE_ERROR_MAX = 400,
 };
 
 /* The service of that name, which is not being removed. */
@@ -133,6 +135,25 @@ int apply_service_retire(struct apply *apply, const struct change_service_retire
 
 /* --- tasks --------------------------------------------------------------------------------- */
 
+void task_cancel_move(struct apply *apply, struct task *task, const char *error)
+{
+    cleanup_free char *title = task_title(task);
+    task->move_to = 0;
+    task->move_is_live = false;
+    free(task->move_reason);
+    task->move_reason = str_printf("%.*s", MOVE_ERROR_MAX, error);
+    apply_put(apply, TABLE_TASK, task);
+    apply_event_as(apply, EVENT_ERROR, "task", title, "move canceled: %s", task->move_reason);
+}
+
+void node_cancel_drain(struct apply *apply, struct node *node, const char *title, const char *error)
+{
+    node->availability = AVAILABLE_ACTIVE;
+    node->drain_is_live = false;
+    apply_put(apply, TABLE_NODE, node);
+    apply_event_as(apply, EVENT_ERROR, "node", node->name, "drain canceled: %s: %s", title, error);
+}
+
 /* A task that cannot copy its slot volumes from a drained node can run only there. */
 static void cancel_failed_drain(struct apply *apply, const struct task *task, int64_t node_id)
 {
@@ -144,11 +165,7 @@ static void cancel_failed_drain(struct apply *apply, const struct task *task, in
         store_get(apply->store, TABLE_NODE, node_id, &node) < 0 ||
         node.availability != AVAILABLE_DRAIN || !str_equal(node.name, data.current.node))
         return;
-    node.availability = AVAILABLE_ACTIVE;
-    node.drain_is_live = false;
-    apply_put(apply, TABLE_NODE, &node);
-    apply_event_as(apply, EVENT_ERROR, "node", node.name, "drain canceled: %s: %s", name,
-                   str_or_empty(task->message));
+    node_cancel_drain(apply, &node, name, str_or_empty(task->message));
 }
 
 /* The successor @held could not copy the slot's volumes, so the old task stays with them. */
@@ -157,17 +174,9 @@ static int give_up_move(struct apply *apply, const struct task *held, struct err
     struct task *tasks;
     size_t n;
     store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, held->service_id, &tasks, &n);
-    for (struct task *old = tasks; old < tasks + n; old++) {
-        if (old->slot != held->slot || old->desired != DESIRED_RUN || old->move_to == 0)
-            continue;
-        cleanup_free char *title = task_title(old);
-        old->move_to = 0;
-        old->move_is_live = false;
-        free(old->move_reason);
-        old->move_reason = str_copy(str_or_empty(held->message));
-        apply_put(apply, TABLE_TASK, old);
-        apply_event_as(apply, EVENT_ERROR, "task", title, "move canceled: %s", old->move_reason);
-    }
+    for (struct task *old = tasks; old < tasks + n; old++)
+        if (old->slot == held->slot && old->desired == DESIRED_RUN && old->move_to != 0)
+            task_cancel_move(apply, old, str_or_empty(held->message));
     record_free_list(&task_type, tasks, n);
     return apply_task_end(
         apply, &(struct change_task_end){.task_id = held->id, .reason = "its data was not copied"},
@@ -204,7 +213,11 @@ static int move_task(struct apply *apply, struct task *task, const struct change
                        task->slot);
     if (change->node_id == task->node_id)
         return err_set(err, ERR_INVALID, "task %s is already on that node", title);
-    if (live_move_is_under_way(&task->live))
+    if (task->move_group != 0 && task->live.phase == LIVE_NONE && change->node_id == 0) {
+        live_move_on_volumes_failed(apply, task->move_group, str_or_empty(change->reason));
+        return 0;
+    }
+    if (task_moves_live(task))
         return err_set(err, ERR_CONFLICT, "task %s is already moving with its memory", title);
     if (change->is_live && live_move_check(apply, &service, task, err) < 0)
         return err->code;
@@ -217,6 +230,9 @@ static int move_task(struct apply *apply, struct task *task, const struct change
             return err->code;
         name = node.name;
     }
+    if (change->is_live && change->node_id != 0 &&
+        volume_move_begin_live(apply, &service, task, change->node_id, err) < 0)
+        return err->code;
     task->move_to = change->node_id < 0 ? -1 : change->node_id;
     task->move_is_optional = change->is_optional;
     task->move_is_live = change->is_live && task->move_to != 0;

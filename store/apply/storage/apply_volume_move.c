@@ -5,6 +5,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/apply/storage/apply_storage_had_data.h"
+#include "store/apply/task/apply_live_move.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/replication/replication.h"
 #include "store/storage/volume_move.h"
@@ -79,6 +80,7 @@ void volume_move_fail(struct apply *apply, int64_t group, const struct err *why)
         moves.restores[i].phase = RESTORE_FAILED;
         offsite_restore_save(apply, &moves.restores[i]);
     }
+    live_move_on_volumes_failed(apply, group, why->msg);
 }
 
 static void end_moving_tasks(struct apply *apply, const struct offsite_restore *row)
@@ -109,38 +111,55 @@ static void end_moving_tasks(struct apply *apply, const struct offsite_restore *
 static void arrive(struct apply *apply, struct offsite_restore *row)
 {
     cleanup_of(volume) struct volume volume = {0};
-    check(store_find(apply->store, TABLE_VOLUME, row->destination, &volume) == 0);
-    storage_marks_leave_home(apply, &volume);
-    volume.home_node_id = row->node_id;
-    apply_put(apply, TABLE_VOLUME, &volume);
+    /* A live move arrives even if the old home, or the volume with it, was removed meanwhile. */
+    if (store_find(apply->store, TABLE_VOLUME, row->destination, &volume) == 0) {
+        storage_marks_leave_home(apply, &volume);
+        volume.home_node_id = row->node_id;
+        free(steal(&volume.home_name));
+        apply_put(apply, TABLE_VOLUME, &volume);
+    }
     offsite_restore_keep_files(apply, row);
     row->phase = RESTORE_DONE;
     offsite_restore_save(apply, row);
     end_moving_tasks(apply, row);
 }
 
-void volume_move_advance(struct apply *apply, int64_t group)
+/* Fails with ERR_BUSY if @moves have to wait, and otherwise if they can never go on. */
+static int check_moves(struct apply *apply, const struct change_offsite_restore *moves,
+                       struct err *err)
 {
-    cleanup_of(change_offsite_restore) struct change_offsite_restore moves;
-    struct err why;
-    list_group(apply, group, &moves);
-    for (size_t i = 0; i < moves.restores_n; i++) {
-        const struct offsite_restore *row = &moves.restores[i];
+    for (size_t i = 0; i < moves->restores_n; i++) {
+        const struct offsite_restore *row = &moves->restores[i];
         cleanup_of(volume) struct volume volume = {0};
         if (row->percent < 100)
-            return;
+            return err_set(err, ERR_BUSY, "volume %.100s is being copied", row->destination);
         cleanup_free char *work = volume_move_awaited_work(apply->store, row->destination);
-        if (get_movable(apply, row->destination, &volume, &why) < 0 ||
-            (volume.home_node_id != row->from_node_id &&
-             err_set(&why, ERR_CONFLICT,
-                     "the volume was assigned to another node during the move, so the move was not "
-                     "completed") < 0)) {
-            volume_move_fail(apply, group, &why);
-            return;
-        }
+        if (get_movable(apply, row->destination, &volume, err) < 0)
+            return err->code;
+        if (volume.home_node_id != row->from_node_id)
+            return err_set(err, ERR_CONFLICT,
+                           "the volume was assigned to another node during the move, so the move "
+                           "was not completed");
         if (work && row->phase == RESTORE_FETCHING)
-            return;
+            return err_set(err, ERR_BUSY, "%.130s has to finish first", work);
     }
+    return 0;
+}
+
+int volume_move_check(struct apply *apply, int64_t group, enum offsite_restore_phase phase,
+                      struct err *err)
+{
+    cleanup_of(change_offsite_restore) struct change_offsite_restore moves;
+    list_group(apply, group, &moves);
+    return volume_move_has_reached(apply->store, group, phase, NULL)
+               ? check_moves(apply, &moves, err)
+               : err_set(err, ERR_BUSY, "its volumes are being copied");
+}
+
+void volume_move_go_on(struct apply *apply, int64_t group)
+{
+    cleanup_of(change_offsite_restore) struct change_offsite_restore moves;
+    list_group(apply, group, &moves);
     for (size_t i = 0; i < moves.restores_n; i++) {
         struct offsite_restore *row = &moves.restores[i];
         if (row->phase == RESTORE_EXCHANGING) {
@@ -151,6 +170,25 @@ void volume_move_advance(struct apply *apply, int64_t group)
             offsite_restore_save(apply, row);
         }
     }
+}
+
+void volume_move_advance(struct apply *apply, int64_t group)
+{
+    cleanup_of(change_offsite_restore) struct change_offsite_restore moves;
+    struct err why;
+    list_group(apply, group, &moves);
+    const int rv = check_moves(apply, &moves, &why);
+    if (rv < 0 && rv != ERR_BUSY)
+        volume_move_fail(apply, group, &why);
+    else if (rv == 0 && moves.restores_n > 0 && moves.restores[0].live_task == 0)
+        volume_move_go_on(apply, group);
+}
+
+bool volume_move_is_decided(struct apply *apply, const struct offsite_restore *row)
+{
+    cleanup_of(task) struct task task = {0};
+    return row->live_task != 0 && store_get(apply->store, TABLE_TASK, row->live_task, &task) == 0 &&
+           task.move_group == row->group && task.live.phase == LIVE_RESTORING;
 }
 
 /* --- the beginning ---------------------------------------------------------------------------- */
@@ -209,7 +247,8 @@ static int begin_move(struct apply *apply, struct offsite_restore row, const str
     return 0;
 }
 
-int apply_volume_move(struct apply *apply, const struct change_volume_move *change, struct err *err)
+static int begin_group(struct apply *apply, const struct change_volume_move *change,
+                       int64_t live_task, struct err *err)
 {
     cleanup_of(change_volume_move) struct change_volume_move all = {.node_id = change->node_id};
     cleanup_of(node) struct node to = {0};
@@ -234,6 +273,7 @@ int apply_volume_move(struct apply *apply, const struct change_volume_move *chan
                                   .phase = RESTORE_FETCHING,
                                   .group = apply_next_id(apply),
                                   .node_id = to.id,
+                                  .live_task = live_task,
                                   .needs_empty = !change->force,
                                   .created_ms = apply->now_ms};
     for (size_t i = 0; i < all.volumes_n; i++) {
@@ -243,5 +283,59 @@ int apply_volume_move(struct apply *apply, const struct change_volume_move *chan
             return err->code;
     }
     apply->made = row.group;
+    return 0;
+}
+
+int apply_volume_move(struct apply *apply, const struct change_volume_move *change, struct err *err)
+{
+    return begin_group(apply, change, 0, err);
+}
+
+/* Return why @volume cannot go with a live move of a task of @service, or NULL. */
+static const char *find_live_obstacle(struct apply *apply, const struct service *service,
+                                      const struct volume *volume)
+{
+    cleanup_of(moving_services) struct moving_services moving;
+    bool is_shared = service->spec.replicas != 1;
+    volume_move_services(apply->store, volume->name, &moving);
+    for (size_t i = 0; i < moving.list_n; i++)
+        is_shared |= moving.list[i].id != service->id && !moving.list[i].stopped;
+    return volume_is_replicated(volume)    ? "has two copies"
+           : *str_or_empty(volume->folder) ? "is a directory of its node"
+           : *str_or_empty(volume->files)  ? "has files of the project"
+           : is_shared                     ? "is also used by other tasks"
+                                           : NULL;
+}
+
+int volume_move_begin_live(struct apply *apply, const struct service *service, struct task *task,
+                           int64_t node_id, struct err *err)
+{
+    cleanup_of(change_volume_move) struct change_volume_move change = {.node_id = node_id};
+    cleanup_free char *title = task_title(task);
+    for (size_t i = 0; i < service->spec.mounts_n; i++) {
+        const struct mount_spec *mount = &service->spec.mounts[i];
+        cleanup_of(volume) struct volume volume = {0};
+        if (mount->kind != MOUNT_VOLUME ||
+            store_find(apply->store, TABLE_VOLUME, str_or_empty(mount->source), &volume) < 0 ||
+            volume_is_anywhere(&volume))
+            continue;
+        const char *obstacle = find_live_obstacle(apply, service, &volume);
+        if (obstacle)
+            return err_set(err, ERR_UNSUPPORTED,
+                           "%s cannot move with its memory, because its volume %.100s %s", title,
+                           volume.name, obstacle);
+        add_name(&change, volume.name);
+    }
+    if (change.volumes_n == 0)
+        return 0;
+    if (node_id < 0)
+        return err_set(err, ERR_INVALID,
+                       "name the node to which %s is to move, because its volume %.100s moves too",
+                       title, change.volumes[0]);
+    const int64_t made = apply->made;
+    if (begin_group(apply, &change, task->id, err) < 0)
+        return err->code;
+    task->move_group = apply->made;
+    apply->made = made;
     return 0;
 }

@@ -15,4 +15,10 @@ int live_move_check(struct apply *apply, const struct service *service, const st
  * or deleted for @reason. This changes the rows of both tasks of the move. */
 void live_move_settle(struct apply *apply, int64_t task_id, const char *reason);
 
+/* Give up the live move, if there is one, whose named volumes in @group have failed to move. */
+void live_move_on_volumes_failed(struct apply *apply, int64_t group, const char *error);
+
+/* Return the group of the named volumes that a task of @service is taking to @node_id, or 0. */
+int64_t live_move_group_to(struct apply *apply, const struct service *service, int64_t node_id);
+
 #endif

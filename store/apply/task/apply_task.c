@@ -193,7 +193,8 @@ static void inherit_failures(struct apply *apply, struct task *heir)
 static int place(struct apply *apply, const struct service *service, const struct node *node,
                  const struct change_task_create *change, struct err *err)
 {
-    if (!mode_is_global(service->spec.mode)) {
+    const int64_t move_group = change->hold ? live_move_group_to(apply, service, node->id) : 0;
+    if (!mode_is_global(service->spec.mode) && move_group == 0) {
         int rv = settle_volumes(apply, service, node, err);
         if (rv < 0)
             return rv;
@@ -209,6 +210,7 @@ static int place(struct apply *apply, const struct service *service, const struc
                         .desired = change->hold ? DESIRED_READY : DESIRED_RUN,
                         .stopped = slot_is_stopped(service, change->slot),
                         .job_id = change->job_id,
+                        .move_group = move_group,
                         .network_task = *str_or_empty(spec->partner) ? 0 : change->network_task,
                         .partner_task = *str_or_empty(spec->partner) ? change->network_task : 0,
                         .addresses = mem_alloc(spec->networks_n, sizeof(struct task_address)),
@@ -272,7 +274,7 @@ int apply_task_end(struct apply *apply, const struct change_task_end *change, st
         return err->code;
     if (change->unless_working && task_may_be_working(&task))
         return err_set(err, ERR_CONFLICT, "the task is starting");
-    if (live_move_is_under_way(&task.live)) {
+    if (task_moves_live(&task)) {
         live_move_settle(apply, task.id, str_or_empty(change->reason));
         record_release(&task_type, &task);
         check(store_get(apply->store, TABLE_TASK, change->task_id, &task) == 0);
@@ -293,7 +295,7 @@ int apply_task_end(struct apply *apply, const struct change_task_end *change, st
 
 void task_delete(struct apply *apply, const struct task *task)
 {
-    if (live_move_is_under_way(&task->live))
+    if (task_moves_live(task))
         live_move_settle(apply, task->id, "it was lost with its node");
     evidence_note(apply, task, apply->now_ms);
     addresses_return(apply->store, task->addresses, task->addresses_n, task->id);

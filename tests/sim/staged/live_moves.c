@@ -11,14 +11,24 @@ static const struct box *db(void)
     return next_running("shop.db", NULL);
 }
 
+static const char *db_volume = "/anonymous";
+
+/* Play @run again, with a named volume in place of the anonymous one. */
+#define ALSO_WITH_NAMED_VOLUME(run)                                                                \
+    STAGED_RUN(run##_with_a_named_volume)                                                          \
+    {                                                                                              \
+        db_volume = "'data:/named'";                                                               \
+        run();                                                                                     \
+    }
+
 /* Returns the machine of the task. */
 static int begin_with(const char *traits, const char *keys)
 {
     form_cluster_of(3);
     compose("shop",
-            "services: {db: {image: db, volumes: [/anonymous], environment: {SERVICE: shop.db, "
-            "DOES: '%s'}, %s}}",
-            traits, keys);
+            "services: {db: {image: db, volumes: [%s], environment: {SERVICE: shop.db, "
+            "DOES: '%s'}, %s}}\nvolumes: {data: {}}",
+            db_volume, traits, keys);
     succeeds(N1, "deploy -f shop/compose.yaml");
     pass_time(3000);
     return db()->machine;
@@ -82,6 +92,92 @@ STAGED_RUN(live_moves_whose_restore_fails_leave_the_task_running)
     expect_failed_move("norestore", "the restore failed on n.: .*cannot restore");
 }
 
+STAGED_RUN(live_moves_take_a_named_volume_there_and_back)
+{
+    db_volume = "'data:/named'";
+    const int home = begin_with("", ""), other = (home + 1) % 3;
+    const int64_t memory = db()->memory;
+    expect(lines(exits(2, N1, "service move --live shop.db.1"), "name the node"));
+    for (int round = 0; round < 3; round++) {
+        const int to = round % 2 ? home : other;
+        succeeds(N1, "service move --live shop.db.1 n%d", to + 1);
+        within(5, has_settled());
+        expect(db()->machine == to && db()->memory == memory);
+        pass_time(2000);
+    }
+    succeeds(N1, "restart shop.db");
+    within(5, has_settled());
+    expect(db()->machine == other);
+}
+
+static void expect_named_volume_stays(const char *trait, const char *keys, const char *message)
+{
+    db_volume = "'data:/named'";
+    const int home = begin_with(trait, keys), to = (home + 1) % 3;
+    const int64_t memory = db()->memory;
+    for (int round = 0; round < 2; round++) {
+        expect(lines(exits(5, N1, "service move --live shop.db.1 n%d", to + 1), "stays on n%d: %s",
+                     home + 1, message));
+        within(5, has_settled());
+        pass_time(2000);
+    }
+    expect(db()->machine == home && db()->memory == memory);
+    succeeds(N1, "restart shop.db");
+    within(5, has_settled());
+    expect(db()->machine == home);
+}
+
+STAGED_RUN(live_moves_whose_checkpoint_fails_leave_a_named_volume)
+{
+    expect_named_volume_stays("nodump", "", "the checkpoint failed");
+}
+
+STAGED_RUN(live_moves_whose_restore_fails_leave_a_named_volume)
+{
+    expect_named_volume_stays("norestore", "", "the restore failed");
+}
+
+STAGED_RUN(live_moves_to_a_node_that_does_not_fit_leave_a_named_volume)
+{
+    expect_named_volume_stays("", "deploy: {placement: {constraints: [node.hostname == n1]}}",
+                              "n2");
+}
+
+STAGED_RUN(live_moves_do_not_take_a_volume_from_other_tasks)
+{
+    db_volume = "'data:/named'";
+    const int home = begin_with("", "}, reader: {image: web, volumes: ['data:/data:ro']");
+    expect(lines(wherry(N1, "service move --live shop.db.1 n%d", (home + 1) % 3 + 1)->output,
+                 "shop_data is also used by other tasks"));
+}
+
+/* @command comes at ever later moments of a move. */
+static void interrupt_moves(const char *command, bool keeps_memory)
+{
+    begin_with("", "");
+    for (int round = 0; round < 12; round++) {
+        const int64_t memory = db()->memory;
+        succeeds(N1, "service move -d --live shop.db.1 n%d", (db()->machine + 1) % 3 + 1);
+        pass_time(round * INT64_C(150) + world_below(150));
+        wherry(N1, "%s", command);
+        pass_time(10000);
+        expect(has_settled() && (db()->memory == memory) == keeps_memory);
+    }
+}
+
+STAGED_RUN(live_moves_end_when_the_move_of_their_volume_is_canceled)
+{
+    db_volume = "'data:/named'";
+    interrupt_moves("volume cancel shop_data", true);
+}
+
+STAGED_RUN(live_moves_give_way_to_a_restart)
+{
+    interrupt_moves("restart shop.db", false);
+}
+
+ALSO_WITH_NAMED_VOLUME(live_moves_give_way_to_a_restart)
+
 STAGED_RUN(live_moves_are_refused_or_asked_about_if_memory_cannot_go_along)
 {
     const int home = begin_with("", "tty: true");
@@ -116,6 +212,8 @@ STAGED_RUN(live_moves_keep_the_memory_whenever_a_daemon_is_killed)
     }
 }
 
+ALSO_WITH_NAMED_VOLUME(live_moves_keep_the_memory_whenever_a_daemon_is_killed)
+
 static void isolate(int machine, bool cut)
 {
     for (int other = N1; other <= N3; other++) {
@@ -139,6 +237,8 @@ STAGED_RUN(live_moves_never_run_on_both_sides_of_a_partition)
     }
 }
 
+ALSO_WITH_NAMED_VOLUME(live_moves_never_run_on_both_sides_of_a_partition)
+
 /* Returns the old task's box at the moment when its copy runs, before anybody has been told. */
 static const struct box *begin_until_restored(int to)
 {
@@ -157,9 +257,13 @@ STAGED_RUN(live_moves_kill_the_old_task_if_the_new_node_is_lost_in_the_restore)
     isolate(to, true);
     pass_time(30000);
     isolate(to, false);
+    pass_time(10000);
     within(30, has_settled());
-    expect(db()->machine == home && db()->memory != memory);
+    /* It may have written to a named volume, which must not lose that. */
+    expect(db()->machine == (strstr(db_volume, "named") ? to : home) && db()->memory != memory);
 }
+
+ALSO_WITH_NAMED_VOLUME(live_moves_kill_the_old_task_if_the_new_node_is_lost_in_the_restore)
 
 STAGED_RUN(live_moves_are_not_undone_by_a_daemon_that_starts_from_an_old_state)
 {
@@ -174,6 +278,8 @@ STAGED_RUN(live_moves_are_not_undone_by_a_daemon_that_starts_from_an_old_state)
     within(30, has_settled());
     expect(db()->machine == to && db()->memory == memory);
 }
+
+ALSO_WITH_NAMED_VOLUME(live_moves_are_not_undone_by_a_daemon_that_starts_from_an_old_state)
 
 STAGED_RUN(live_moves_that_lose_the_memory_with_the_old_node_say_so)
 {

@@ -152,6 +152,35 @@ static void data_that_is_no_longer_mounted_binds_nobody(void **state)
     world_free(w);
 }
 
+/* Return how many steps the plan has when a live move has been in @phase for @minutes. */
+static size_t count_steps_after(enum live_phase phase, int64_t minutes)
+{
+    struct world *w = world_with_data();
+    struct plan plan;
+    world_settle(w);
+    struct task *old = running(w, &w->services[0], 1), *next = &w->tasks[w->tasks_n];
+    old->move_to = 1;
+    old->move_is_live = true;
+    world_round(w);
+    assert_int_equal(next->desired, DESIRED_READY);
+    old->live = next->live = (struct live_move){.phase = phase, .index = 1, .began_ms = w->now_ms};
+    w->now_ms += minutes * 60000;
+    world_plan(w, &plan);
+    const size_t n = plan.steps_n;
+    assert_true(n == 0 || (plan.steps[0].kind == STEP_END && plan.steps[0].task_id == next->id));
+    plan_release(&plan);
+    world_free(w);
+    return n;
+}
+
+static void a_live_move_is_given_up_after_ten_minutes_unless_its_copy_may_run(void **state)
+{
+    (void)state;
+    assert_int_equal(count_steps_after(LIVE_COPYING, 9), 0);
+    assert_int_equal(count_steps_after(LIVE_COPYING, 10), 1);
+    assert_int_equal(count_steps_after(LIVE_RESTORING, 60), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -163,6 +192,7 @@ int main(void)
         cmocka_unit_test(the_time_that_the_cluster_was_off_does_not_count_against_a_stopped_node),
         cmocka_unit_test(during_an_upgrade_all_tasks_wait_and_host_path_writers_without_a_limit),
         cmocka_unit_test(data_that_is_no_longer_mounted_binds_nobody),
+        cmocka_unit_test(a_live_move_is_given_up_after_ten_minutes_unless_its_copy_may_run),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,8 +6,8 @@ import os
 import shutil
 import tarfile
 
-from cri import DIR, case, fails, finish, run, same
-from node import IDLE, Node
+from cri import DIR, case, fails, finish, run, same, wait_for
+from node import IDLE, Node, read
 
 node = Node().start()
 pod = node.pod(handler=os.environ.get("LAB_RUNTIME") or "", namespaces={"network": "NODE"})
@@ -27,6 +27,17 @@ def the_archive_has_the_memory_and_the_files_and_the_container_goes_on():
     same(node.ExecSync(container_id=container, cmd=["cat", "/note"]).stdout, b"written\n")
     if shutil.which("checkpointctl"):
         assert "saved" in run("checkpointctl", "show", ARCHIVE)
+
+
+@case
+def a_container_goes_on_if_wherry_cri_is_killed_during_its_checkpoint():
+    status = f"/proc/{node.pid(container)}/status"
+    node.begin("CheckpointContainer", container_id=container, location=DIR + "/killed.tar")
+    wait_for("CRIU to attach", lambda: "TracerPid:\t0\n" not in read(status))
+    node.kill()
+    node.start()
+    same(node.ExecSync(container_id=container, cmd=["cat", "/note"], timeout=60).stdout, b"written\n")
+    assert not os.path.exists(DIR + "/killed.tar")
 
 
 @case

@@ -67,9 +67,10 @@ echo 'page-server' >/etc/criu/default.conf # without the address of one
 test_case "after a failed checkpoint it goes on where it was" stays "the checkpoint failed on n.: "
 rm -r /etc/criu
 program=$(find "$LAB_DATA/$(other_node)/images/layers" -name redis-check-rdb)
-truncate -s +1 "$program"
+size=$(stat -c %s "$program")
+printf x >>"$program"
 test_case "and after a failed restore" stays "the restore failed on n.: CRIU: .*bad size"
-truncate -s -1 "$program"
+truncate -s "$size" "$program"
 
 drains() {
     local to
@@ -79,4 +80,19 @@ drains() {
 test_case "a drain takes it back" drains
 restarts() { replaced_by app.cache.1 cli restart app && equal "$(redis dbsize) $(inside app.cache.1 'cat /data/note')" "0 volume"; }
 test_case "a restart gives it new memory, and keeps the volume" restarts
+
+sed -i 's|^    ports:.*|&\n    volumes: ["data:/data"]|; $a volumes: {data: {}}' "$file"
+test_case "Redis gets a named volume" fill
+before=$(fingerprint)
+program=$(find "$LAB_DATA/$(other_node)/images/layers" -name redis-check-rdb)
+printf x >>"$program"
+stays_with_volume() {
+    local from
+    from=$(node_of app.cache.1)
+    prints "stays on n$from: the restore failed" cli service move --live app.cache.1 "n$(other_node)" && is_on "$from"
+}
+test_case "which stays with it after a failed restore" stays_with_volume
+truncate -s "$size" "$program"
+test_case "and otherwise moves with it" moves
+test_case "and is there after a restart" restarts
 finish
