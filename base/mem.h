@@ -31,6 +31,14 @@ void mem_tune(void);
  * bounded by what was in use at once. Any thread; cheap, call it for each. */
 void mem_reuse(void);
 
+/* Call mem_reuse() if a message of @bytes is large, because it is copied several times on its way,
+ * and more like it are likely to follow. */
+static inline void mem_reuse_for(size_t bytes)
+{
+    if (bytes >= 32 << 10)
+        mem_reuse();
+}
+
 /* True when mem_reuse() was called since this was last asked. */
 bool mem_was_reused(void);
 

@@ -19,7 +19,7 @@ enum {
     WAIT_MS = 20000,
     ANSWER_MS = 20000, /* above the wait */
     PAUSE_MS = 200,
-    INPUT_BYTES = 32 << 10,
+    INPUT_BYTES = SESSION_INPUT_MAX,
     CTRL_P = 0x10,
     CTRL_Q = 0x11,
 };
@@ -77,8 +77,12 @@ struct frames {
     size_t left;
 };
 
-static int write_frames(struct frames *f, const unsigned char *data, size_t len)
+/* Frames are small, so those of one stream are joined in place, and written at once. */
+static int write_frames(struct frames *f, unsigned char *data, size_t len)
 {
+    unsigned char *const start = data;
+    size_t joined = 0;
+    int fd = STDOUT_FILENO;
     while (len > 0) {
         if (f->left == 0) {
             f->header[f->have++] = *data++;
@@ -89,15 +93,22 @@ static int write_frames(struct frames *f, const unsigned char *data, size_t len)
             f->left = f->header[1] | (size_t)f->header[2] << 8 | (size_t)f->header[3] << 16;
             continue;
         }
+        const int next_fd = f->header[0] == 2 ? STDERR_FILENO : STDOUT_FILENO;
+        if (next_fd != fd) {
+            int rv = fd_write_all(fd, start, joined);
+            if (rv < 0)
+                return rv;
+            fd = next_fd;
+            joined = 0;
+        }
         size_t n = len < f->left ? len : f->left;
-        int rv = fd_write_all(f->header[0] == 2 ? STDERR_FILENO : STDOUT_FILENO, data, n);
-        if (rv < 0)
-            return rv;
+        memmove(start + joined, data, n);
+        joined += n;
         data += n;
         len -= n;
         f->left -= n;
     }
-    return 0;
+    return fd_write_all(fd, start, joined);
 }
 
 /* The daemon that had the session is another one now: attach again at the place where we were. */

@@ -19,7 +19,6 @@ struct client_unix {
 enum {
     RETRY_MS = 10,          /* while the daemon's backlog is full */
     FIRST_READ_BYTES = 500, /* most answers */
-    READ_BYTES = 64 << 10,
 };
 
 static int explain(int errnum, const char *path, struct err *err)
@@ -98,32 +97,39 @@ static int send_all(int fd, const struct buf *frame, int64_t deadline_ms, size_t
     return 0;
 }
 
-/* Read one frame into @ret without its header. 0, or -errno; -EPIPE when the daemon hung up. */
-static int receive_frame(int fd, int64_t deadline_ms, struct buf *ret)
+/* Read until @in has @len bytes, and at most @most. 0, or -errno; -EPIPE when the daemon hung up.
+ */
+static int receive_bytes(int fd, int64_t deadline_ms, size_t len, size_t most, struct buf *in)
 {
-    cleanup_buf struct buf in = BUF_INIT;
-    for (;;) {
-        if (in.len >= WIRE_HEADER) {
-            size_t len = wire_frame_len(in.data);
-            if (len > WIRE_MESSAGE_MAX)
-                return -EMSGSIZE;
-            if (in.len >= WIRE_HEADER + len) {
-                buf_append(ret, in.data + WIRE_HEADER, len);
-                return 0;
-            }
-        }
-        /* An answer is seldom there at once: wait first. */
-        if (client_wait(fd, POLLIN, deadline_ms) < 0)
+    /* An answer is seldom there at once, but the rest of one usually is. */
+    for (bool waits = in->len == 0; in->len < len;) {
+        if (waits && client_wait(fd, POLLIN, deadline_ms) < 0)
             return -ETIMEDOUT;
-        size_t most = in.len == 0 ? FIRST_READ_BYTES : READ_BYTES;
-        ssize_t n = recv(fd, buf_reserve(&in, most), most, 0);
+        ssize_t n = recv(fd, buf_reserve(in, most - in->len), most - in->len, 0);
+        waits = n < 0;
         if (n > 0)
-            in.len += (size_t)n;
+            in->len += (size_t)n;
         else if (n == 0)
             return -EPIPE;
         else if (errno != EAGAIN && errno != EINTR)
             return -errno;
     }
+    return 0;
+}
+
+/* Read one frame into the empty @ret, without its header. Returns as receive_bytes() does. */
+static int receive_frame(int fd, int64_t deadline_ms, struct buf *ret)
+{
+    int rv = receive_bytes(fd, deadline_ms, WIRE_HEADER, FIRST_READ_BYTES, ret);
+    if (rv < 0)
+        return rv;
+    const size_t len = wire_frame_len(ret->data);
+    if (len > WIRE_MESSAGE_MAX)
+        return -EMSGSIZE;
+    buf_consume(ret, WIRE_HEADER);
+    rv = receive_bytes(fd, deadline_ms, len, len, ret);
+    ret->len = rv == 0 ? len : 0;
+    return rv;
 }
 
 /* Forget a connection the daemon closed while nothing was asked: it was idle for long, or the

@@ -15,6 +15,7 @@
 enum {
     BACKLOG = 128,
     READ_BYTES = 16 << 10,
+    LARGE_READ_BYTES = 128 << 10,
     GROUPS_MAX = 1024,             /* of a caller */
     KEEP_BYTES = 64 << 10,         /* a larger buffer is freed when it is empty */
     UNREAD_MAX = WIRE_MESSAGE_MAX, /* reply bytes a caller has not read; then we stop reading too */
@@ -109,7 +110,8 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 {
     (void)suggested;
     struct local *l = handle->data;
-    *buf = uv_buf_init(buf_reserve(&l->in, READ_BYTES), READ_BYTES);
+    const size_t most = l->in.len < READ_BYTES ? READ_BYTES : LARGE_READ_BYTES;
+    *buf = uv_buf_init(buf_reserve(&l->in, most), (unsigned)most);
 }
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf);

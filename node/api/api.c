@@ -321,8 +321,7 @@ void api_dispatch(struct api_call *c, const struct call *call)
         memcpy(c->request_id, call->request_id.data, sizeof(c->request_id));
         c->begin = call->begin;
     }
-    if (call->body.len >= BATCH_SLOW_BYTES)
-        mem_reuse(); /* what is made of it is several times as large, and is copied on its way */
+    mem_reuse_for(call->body.len);
     void *request = mem_alloc(1, c->verb->request->size);
     const struct record_type *type = c->verb->request;
     static const unsigned char empty_map = 0x80;

@@ -23,7 +23,8 @@
 #include <unistd.h>
 
 enum {
-    REST_BYTES = 4 << 20, /* more than the ring and two pipes of the largest size */
+    REST_BYTES = 4 << 20,          /* more than the ring and two pipes of the largest size */
+    EXEC_SOCKET_BYTES = 256 << 10, /* all that a daemon takes at once */
 };
 
 int shim_clients_listen(struct shim *shim)
@@ -137,7 +138,10 @@ static void on_hello(struct shim *shim, struct shim_client *c, const struct shim
             drop(&shim->clients[i]);
     shim->had_client = true;
     c->greeted = true;
+    c->version = m->version;
     c->lossless = m->flags & SHIM_LOSSLESS;
+    if (shim->exec)
+        setsockopt(c->fd, SOL_SOCKET, SO_SNDBUFFORCE, &(int){EXEC_SOCKET_BYTES}, sizeof(int));
     c->owes_welcome = true;
     c->place = m->offset == SHIM_FROM_NOW    ? shim->ring.head
                : m->offset == SHIM_FROM_KEPT ? shim->ring.tail
@@ -227,14 +231,14 @@ void shim_client_read(struct shim *shim, struct shim_client *c)
 /* --- what they are told -------------------------------------------------------------------------
  */
 
-/* Send one message. False: not now, or the client is gone. */
-static bool tell(struct shim_client *c, const struct shim_message *m)
+/* Send one message, with the two parts of @data. False: not now, or the client is gone. */
+static bool tell_with(struct shim_client *c, const struct shim_message *m,
+                      const struct iovec data[2])
 {
     unsigned char header[SHIM_MESSAGE_HEADER];
     shim_message_header(m, header);
-    struct iovec parts[2] = {{.iov_base = header, .iov_len = sizeof(header)},
-                             {.iov_base = (void *)(uintptr_t)m->data, .iov_len = m->len}};
-    struct msghdr message = {.msg_iov = parts, .msg_iovlen = m->len ? 2 : 1};
+    struct iovec parts[3] = {{.iov_base = header, .iov_len = sizeof(header)}, data[0], data[1]};
+    struct msghdr message = {.msg_iov = parts, .msg_iovlen = 3};
     if (sendmsg(c->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0)
         return true;
     if (errno == EAGAIN || errno == EINTR || errno == ENOBUFS)
@@ -242,6 +246,11 @@ static bool tell(struct shim_client *c, const struct shim_message *m)
     else
         drop(c);
     return false;
+}
+
+static bool tell(struct shim_client *c, const struct shim_message *m)
+{
+    return tell_with(c, m, (struct iovec[2]){{0}});
 }
 
 static bool tell_welcome(struct shim *shim, struct shim_client *c)
@@ -267,11 +276,11 @@ static bool tell_taken(struct shim *shim, struct shim_client *c)
 /* False when there was none, or it cannot be sent now. */
 static bool tell_output(struct shim *shim, struct shim_client *c)
 {
-    static unsigned char data[SHIM_DATA_MAX];
+    struct iovec data[2];
     uint64_t place = c->place;
-    size_t n = shim_ring_read(&shim->ring, &place, data, sizeof(data));
-    struct shim_message m = {.kind = SHIM_OUTPUT, .offset = place, .data = data, .len = n};
-    if (n == 0 || !tell(c, &m))
+    size_t n = shim_ring_peek(&shim->ring, &place, shim_data_limit(c->version), data);
+    struct shim_message m = {.kind = SHIM_OUTPUT, .offset = place};
+    if (n == 0 || !tell_with(c, &m, data))
         return false;
     c->place = place + n;
     return true;

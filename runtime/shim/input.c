@@ -18,13 +18,13 @@ size_t shim_input_take(struct shim_input *input, const void *data, size_t len)
 {
     if (input->fd < 0 || input->close_wanted)
         return len;
-    if (input->start > 0) {
+    if (input->len == 0 || input->start + input->len + len > sizeof(input->bytes)) {
         memmove(input->bytes, input->bytes + input->start, input->len);
         input->start = 0;
     }
     size_t room = sizeof(input->bytes) - input->len;
     size_t n = len < room ? len : room;
-    memcpy(input->bytes + input->len, data, n);
+    memcpy(input->bytes + input->start + input->len, data, n);
     input->len += n;
     return n;
 }

@@ -35,10 +35,11 @@
 #include <stdint.h>
 
 enum {
-    SHIM_VERSION = 1,
+    SHIM_VERSION = 2,
     SHIM_MESSAGE_HEADER = 24,
-    SHIM_DATA_MAX = 16384,
-    SHIM_MESSAGE_MAX = SHIM_MESSAGE_HEADER + SHIM_DATA_MAX,
+    SHIM_DATA_MAX = 16384, /* in a message that every version takes */
+    SHIM_BULK_MAX = 65536, /* in a message to a peer of version 2 or later */
+    SHIM_MESSAGE_MAX = SHIM_MESSAGE_HEADER + SHIM_BULK_MAX,
     SHIM_FRAME_HEADER = 4,
     SHIM_FRAME_MAX = 8192, /* bytes in one frame, at most */
 };
@@ -83,6 +84,12 @@ struct shim_message {
     const unsigned char *data; /* borrowed */
     size_t len;
 };
+
+/* Return how much data one message may have, if its receiver has said that it is of @version. */
+static inline size_t shim_data_limit(uint8_t version)
+{
+    return version >= 2 ? SHIM_BULK_MAX : SHIM_DATA_MAX;
+}
 
 /* Read the packet of @len bytes at @packet, as hostile as can be. False for what is no message: too
  * short, too long, of an unknown kind, or with data where there is none. */

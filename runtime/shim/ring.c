@@ -25,10 +25,8 @@ static void copy_out(const struct shim_ring *ring, uint64_t from, void *to, size
 size_t shim_ring_room(const struct shim_ring *ring)
 {
     size_t left = ring->size - (size_t)(ring->head - ring->tail);
-    if (left <= SHIM_FRAME_HEADER)
-        return 0;
-    left -= SHIM_FRAME_HEADER;
-    return left < SHIM_FRAME_MAX ? left : SHIM_FRAME_MAX;
+    const size_t headers = (left / (SHIM_FRAME_HEADER + SHIM_FRAME_MAX) + 1) * SHIM_FRAME_HEADER;
+    return left > headers ? left - headers : 0;
 }
 
 static void drop_oldest(struct shim_ring *ring)
@@ -62,7 +60,8 @@ void shim_ring_forget(struct shim_ring *ring, uint64_t offset)
         ring->tail = offset;
 }
 
-size_t shim_ring_read(const struct shim_ring *ring, uint64_t *offset, void *to, size_t max)
+size_t shim_ring_peek(const struct shim_ring *ring, uint64_t *offset, size_t max,
+                      struct iovec ret_parts[2])
 {
     if (*offset < ring->tail)
         *offset = ring->tail;
@@ -70,6 +69,17 @@ size_t shim_ring_read(const struct shim_ring *ring, uint64_t *offset, void *to, 
         *offset = ring->head;
     uint64_t there = ring->head - *offset;
     size_t n = there < max ? (size_t)there : max;
+    size_t at = (size_t)(*offset % ring->size);
+    size_t first = n < ring->size - at ? n : ring->size - at;
+    ret_parts[0] = (struct iovec){ring->memory + at, first};
+    ret_parts[1] = (struct iovec){ring->memory, n - first};
+    return n;
+}
+
+size_t shim_ring_read(const struct shim_ring *ring, uint64_t *offset, void *to, size_t max)
+{
+    struct iovec parts[2];
+    const size_t n = shim_ring_peek(ring, offset, max, parts);
     copy_out(ring, *offset, to, n);
     return n;
 }

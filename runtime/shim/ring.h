@@ -16,6 +16,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/uio.h>
 
 struct shim_ring {
     unsigned char *memory;
@@ -24,7 +25,7 @@ struct shim_ring {
     uint64_t head; /* where the next frame goes */
 };
 
-/* Bytes of one stream that fit in a frame without anything being forgotten; 0: none. */
+/* Bytes of one stream that fit in frames without anything being forgotten; 0: none. */
 size_t shim_ring_room(const struct shim_ring *ring);
 
 /* Append @len bytes of @stream (1 or 2), in frames; the oldest frames go to make room. */
@@ -33,6 +34,10 @@ void shim_ring_put(struct shim_ring *ring, int stream, const void *data, size_t 
 /* Forget what is before @offset, which need not be the beginning of a frame: a ring that is used so
  * must never be put to without room. */
 void shim_ring_forget(struct shim_ring *ring, uint64_t offset);
+
+/* Like shim_ring_read(), but point @ret_parts at the bytes, which may wrap around. */
+size_t shim_ring_peek(const struct shim_ring *ring, uint64_t *offset, size_t max,
+                      struct iovec ret_parts[2]);
 
 /* Copy what is at *@offset on, at most @max bytes. A place that is gone, or never was, is moved to
  * the tail or head first. Returns how many bytes; *@offset is where they begin. */

@@ -29,9 +29,9 @@ enum {
     SHIM_LINE_MAX = 16384, /* longer lines are written in parts, all but the last tagged P */
     SHIM_PATH_MAX = 4096,
     SHIM_CLIENTS_MAX = 16,
-    SHIM_INPUT_MAX = 32768,           /* input that the container has not read yet */
-    SHIM_RING_BYTES = 64 << 10,       /* output that those who attach may be behind */
-    SHIM_EXEC_RING_BYTES = 256 << 10, /* … that an exec's client has not acknowledged */
+    SHIM_INPUT_MAX = 128 << 10,     /* input that the container has not read yet */
+    SHIM_RING_BYTES = 64 << 10,     /* output that those who attach may be behind */
+    SHIM_EXEC_RING_BYTES = 1 << 20, /* … that an exec's client has not acknowledged */
 };
 
 /* One of the two output streams; a terminal is the first. */
@@ -40,6 +40,7 @@ struct shim_stream {
     int number;       /* in frames */
     int fd;           /* read end, non-blocking; -1 after its end */
     size_t len;       /* bytes of an unfinished line */
+    bool is_wide;     /* its pipe was enlarged */
     char line[SHIM_LINE_MAX];
 };
 
@@ -55,6 +56,7 @@ struct shim_input {
 struct shim_client {
     int fd; /* -1: free */
     bool greeted;
+    uint8_t version; /* 0 if it has not said HELLO */
     bool lossless;
     bool owes_welcome;
     bool owes_taken;
@@ -182,8 +184,8 @@ void shim_console_resize(struct shim *shim, uint16_t rows, uint16_t columns);
 /* --- stream.c ----------------------------------------------------------------------------------
  */
 
-/* Read what @stream has, at most one line's worth and no more than there is room for, to ring and
- * log. 1: something; 0: nothing now; -1: it has ended. */
+/* Read what @stream has, at most one line's worth unless it is an exec's, and no more than there is
+ * room for, to ring and log. 1: something; 0: nothing now; -1: it has ended. */
 int shim_stream_read(struct shim *shim, struct shim_stream *stream);
 
 /* Log the unfinished line and close the stream. */

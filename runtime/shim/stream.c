@@ -3,8 +3,13 @@
 #include "runtime/shim/shim.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
+
+enum {
+    BULK_BYTES = 256 << 10,
+};
 
 /* @n bytes came behind the unfinished line: log the lines that are whole now. */
 static void log_lines(struct shim_stream *stream, size_t n)
@@ -32,20 +37,26 @@ int shim_stream_read(struct shim *shim, struct shim_stream *stream)
 {
     if (stream->fd < 0)
         return -1;
+    static char bulk[BULK_BYTES]; /* it takes memory only as far as it is used */
     size_t max = sizeof(stream->line) - stream->len;
+    char *to = stream->line + stream->len;
     if (shim->exec) {
         size_t room = shim_ring_room(&shim->ring);
-        max = max < room ? max : room;
+        max = sizeof(bulk) < room ? sizeof(bulk) : room;
+        to = bulk;
         if (max == 0)
             return 0;
     }
-    char *to = stream->line + stream->len;
     ssize_t n = read(stream->fd, to, max);
     if (n < 0 && (errno == EAGAIN || errno == EINTR))
         return 0;
     if (n <= 0) { /* EIO: nobody has the terminal open */
         shim_stream_end(shim, stream);
         return -1;
+    }
+    if (n > SHIM_LINE_MAX && !stream->is_wide) { /* the command and the shim take fewer turns */
+        stream->is_wide = true;
+        fcntl(stream->fd, F_SETPIPE_SZ, 2 * BULK_BYTES);
     }
     shim_ring_put(&shim->ring, stream->number, to, (size_t)n);
     if (shim->logs)

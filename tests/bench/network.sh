@@ -75,12 +75,7 @@ swarm_up() {
 }
 swarm_down() {
     local n
-    for n in 3 4; do
-        engine $n rm -f client near far >/dev/null 2>&1
-        kill "$(cat "$LAB_RUN/$n.pid")" 2>/dev/null
-        sleep 1
-        kill "$(cat "$LAB_RUN/$n.containerd")" 2>/dev/null
-    done
+    for n in 3 4; do dockerd_stop $n; done
 }
 swarm_ns() { echo "/proc/$(engine "$1" inspect -f '{{.State.Pid}}' "$2")/ns/net"; }
 swarm_ip() { engine "$1" inspect -f '{{.NetworkSettings.Networks.bench.IPAddress}}' "$2"; }

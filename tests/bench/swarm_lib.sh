@@ -57,3 +57,10 @@ engine() { # engine N COMMAND...
     shift
     /usr/bin/docker -H "unix://$LAB_RUN/$n/docker.sock" "$@"
 }
+
+dockerd_stop() { # dockerd_stop N: with its containers and its containerd
+    engine "$1" ps -aq 2>/dev/null | xargs -r /usr/bin/docker -H "unix://$LAB_RUN/$1/docker.sock" rm -f >/dev/null 2>&1
+    kill "$(cat "$LAB_RUN/$1.pid")" 2>/dev/null
+    sleep 1
+    kill "$(cat "$LAB_RUN/$1.containerd")" 2>/dev/null
+}

@@ -9,6 +9,7 @@ void api_reply(struct api_call *c, const void *record)
 {
     cleanup_buf struct buf body = BUF_INIT;
     record_encode(c->verb->reply, record, &body);
+    mem_reuse_for(body.len);
     struct reply reply = {.body = {(unsigned char *)body.data, body.len}};
     c->answer(c, &reply);
 }

@@ -12,6 +12,7 @@
 #include "runtime/container/exec/attach.h"
 
 #include <fcntl.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 enum {
@@ -134,6 +135,7 @@ static void on_message(struct session *s, const struct shim_message *m)
     case SHIM_WELCOME:
         s->welcome = true;
         s->flags = m->flags;
+        s->version = m->version;
         if (s->out.len == 0)
             s->base = m->offset;
         s->taken = m->other;
@@ -210,7 +212,7 @@ static void send_input(struct session *s)
         struct shim_message m = {.kind = SHIM_INPUT,
                                  .offset = s->taken,
                                  .data = w->input.data + done,
-                                 .len = left < SHIM_DATA_MAX ? left : SHIM_DATA_MAX};
+                                 .len = MIN(left, shim_data_limit(s->version))};
         s->may_send = !send_message(s, &m);
     }
     if (done >= w->input.len && w->close && !s->closed)

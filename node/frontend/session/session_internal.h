@@ -33,13 +33,14 @@ struct session {
     bool polling; /* poll was made */
     bool welcome;
     uint8_t flags;
-    uint64_t base;  /* the place of out's first byte */
-    struct buf out; /* frames */
-    uint64_t taken; /* input */
-    bool may_send;  /* no input is under way */
-    bool owes_ack;  /* the shim is to hear of base */
-    bool blocked;   /* the socket was full */
-    bool resized;   /* … and closed: of the call that writes */
+    uint8_t version; /* the shim's */
+    uint64_t base;   /* the place of out's first byte */
+    struct buf out;  /* frames */
+    uint64_t taken;  /* input */
+    bool may_send;   /* no input is under way */
+    bool owes_ack;   /* the shim is to hear of base */
+    bool blocked;    /* the socket was full */
+    bool resized;    /* … and closed: of the call that writes */
     bool closed;
     bool end_wanted;
     bool has_code;

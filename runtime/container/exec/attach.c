@@ -172,7 +172,7 @@ int attach_send(int fd, const struct shim_message *m)
 {
     unsigned char header[SHIM_MESSAGE_HEADER];
     shim_message_header(m, header);
-    check(m->len <= SHIM_DATA_MAX);
+    check(m->len <= SHIM_BULK_MAX);
     struct iovec parts[2] = {{.iov_base = header, .iov_len = sizeof(header)},
                              {.iov_base = (void *)(uintptr_t)m->data, .iov_len = m->len}};
     struct msghdr message = {.msg_iov = parts, .msg_iovlen = m->len ? 2 : 1};

@@ -75,7 +75,7 @@ truncate -s "$size" "$program"
 drains() {
     local to
     to=$(other_node)
-    cli node drain --live "n$((3 - to))" && is_on "$to"
+    cli node drain --live "n$((3 - to))" && is_on "$to" && cli node activate "n$((3 - to))"
 }
 test_case "a drain takes it back" drains
 restarts() { replaced_by app.cache.1 cli restart app && equal "$(redis dbsize) $(inside app.cache.1 'cat /data/note')" "0 volume"; }
