@@ -106,6 +106,11 @@ bench-wear: deps
 bench-compile: deps
 	tests/bench/compile.sh
 
+.PHONY: bench-transfer bench-goals
+bench-transfer: deps-test
+	$(MAKE) all
+	tests/bench/transfer.sh
+
 .PHONY: bench-streams
 bench-streams: all
 	tests/bench/streams.sh

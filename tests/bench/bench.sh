@@ -5,6 +5,7 @@
 # costs without a cluster. Prints a table; nothing is judged.
 #
 #   bench.sh [--peer SAMPLES]      SAMPLES: what swarm.sh measured of its cluster
+#   bench.sh --stalls              only the deploys of 1,000 services
 #
 # With LAB_ENCRYPT=on the cluster's network is encrypted.
 here=$(dirname "$0")
@@ -199,6 +200,12 @@ load_many() {
 }
 
 # --- go -------------------------------------------------------------------------------------------
+
+if [ "${1:-}" = --stalls ]; then
+    for i in $(seq "$rounds"); do load_many; done
+    table
+    exit
+fi
 
 say "sizes"
 for program in wherry wherry-shim wherry-image; do

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # The ingress beside HAProxy with a static configuration: "bare" only forwards, "static" also chooses
-# by host, sets the same headers, retries and logs. All run on one member, in front of the same nginx,
+# by host, sets the same headers, retries and logs, and "closing" also gives each request a new
+# connection to the task, as the ingress does for a POST. All run on one member, in front of the same nginx,
 # and take turns. The site is a host with one route, which is the cheapest case.
 # Also: what an idle member takes with and without a site.
 . "$(dirname "$0")/../e2e/lib.sh"
@@ -40,6 +41,7 @@ listen bare
 frontend static
     bind :9080
     bind :9443 ssl crt $pem
+    bind :9444 ssl crt $pem
     log ring@access local0
     option httplog
     http-request del-header x-forwarded- -m beg
@@ -47,10 +49,14 @@ frontend static
     http-request set-header X-Forwarded-For %ci
     http-request set-header X-Real-IP %ci
     http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]
+    use_backend closing if { dst_port 9444 }
     use_backend site if { req.hdr(host),field(1,:) -i site.test }
 backend site
     retry-on conn-failure empty-response
     http-request disable-l7-retry unless METH_GET
+    server web $task:80
+backend closing
+    option http-server-close
     server web $task:80
 CONFIG
 in_host 1 haproxy -D -f "$LAB_RUN/bare.cfg" -p "$LAB_RUN/bare" || exit 1
@@ -66,10 +72,11 @@ function done(all, latency)
           e.connect + e.read + e.write + e.status + e.timeout)
 end
 LUA
-measure() { # measure KEY URL PID
+cat "$LAB_RUN/wrk.lua" - >"$LAB_RUN/post.lua" <<<'wrk.method, wrk.body = "POST", string.rep("x", 1000)'
+measure() { # measure KEY URL PID [SCRIPT]
     local cpu requests rate p99 errors
     cpu=$(cpu_of "$3")
-    read -r requests rate p99 errors < <(wrk -t1 -c32 -d"${seconds}s" -s "$LAB_RUN/wrk.lua" "$2" | tail -1)
+    read -r requests rate p99 errors < <(wrk -t1 -c32 -d"${seconds}s" -s "$LAB_RUN/${4:-wrk}.lua" "$2" | tail -1)
     [ "$errors" = 0 ] || { say "$2: $errors requests failed"; exit 1; }
     sample "$1" "$rate"
     sample "$1_p99" "$p99"
@@ -83,6 +90,9 @@ for round in $(seq "$rounds"); do
     measure https https://site.test/ "$ours"
     measure bare_https https://site.test:8443/ "$bare"
     measure static_https https://site.test:9443/ "$bare"
+    measure post https://site.test/host "$ours" post
+    measure static_post https://site.test:9443/host "$bare" post
+    measure closing_post https://site.test:9444/host "$bare" post
 done
 
 rows() {
@@ -93,6 +103,10 @@ rows() {
             echo "${scheme}_p99|$scheme, p99|ms||${peer}_${scheme}_p99|$peer"
             echo "${scheme}_cpu|$scheme, HAProxy's processor time a request|ns||${peer}_${scheme}_cpu|$peer"
         done
+    done
+    for peer in static closing; do
+        echo "post|POST of 1 kB over https|requests/s||${peer}_post|$peer"
+        echo "post_cpu|POST, HAProxy's processor time a request|ns||${peer}_post_cpu|$peer"
     done
     echo "rss|resident, more with a site|KiB|< 25 MB||"
     echo "pss|proportional (PSS), the same|KiB|||"

@@ -58,20 +58,21 @@ written_by() { awk '$1 == "write_bytes:" {print $2}' "/proc/$1/io"; }
 # Time a process has had, in milliseconds.
 cpu_of() { sed 's/.*) //' "/proc/$1/stat" | awk -v hz="$(getconf CLK_TCK)" '{print ($12 + $13) * 1000 / hz}'; }
 
+# cpu_sum PID...: the same of all of them. /proc counts in steps of 10 ms, which is too coarse for an idle daemon.
+cpu_sum() { python3 -B "$top/tests/bench/sleep_client.py" cpu "$@" | awk '{ms += $1} END {printf "%d\n", ms}'; }
+
 # How often the threads of a process have gone to sleep, and so were woken.
 wakeups_of() { cat "/proc/$1"/task/*/status | awk '/^voluntary_ctxt/ {n += $2} END {print n + 0}'; }
 
 # watch_idle KEY PID...: what they write and compute in a minute without work, summed up
 watch_idle() {
-    local key=$1 p written=0 cpu=0
-    declare -A w0 c0
+    local key=$1 p written=0 cpu
     shift
-    for p; do w0[$p]=$(written_by "$p") c0[$p]=$(cpu_of "$p"); done
+    for p; do written=$((written - $(written_by "$p"))); done
+    cpu=$(cpu_sum "$@")
     sleep "$seconds"
-    for p; do
-        written=$((written + $(written_by "$p") - w0[$p]))
-        cpu=$((cpu + $(cpu_of "$p") - c0[$p]))
-    done
+    cpu=$(($(cpu_sum "$@") - cpu))
+    for p; do written=$((written + $(written_by "$p"))); done
     sample "$key"_written $((written * 60 / seconds))
     sample "$key"_cpu $((cpu * 60 / seconds))
 }

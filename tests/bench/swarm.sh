@@ -4,7 +4,7 @@
 # The work of bench.sh on a Docker Swarm of three: each a dockerd with a containerd of its own in a
 # network namespace. Leaves build/bench/swarm.samples for "bench.sh --peer".
 #
-#   swarm.sh [down]      down: only take away what a run that was cut off left
+#   swarm.sh [idle|down]   idle: only watch the idle cluster; down: only take away what a run that was cut off left
 #
 # In Swarm's favour: the image is there already and named by its digest, so that no registry is
 # asked; its tasks are in no overlay network; there is no check after an update.
@@ -166,10 +166,11 @@ for n in 1 2 3; do host_up $n; done
 load_image && form || { echo "no swarm: see $LAB_RUN/*.log" >&2; tail -5 "$LAB_RUN"/*.log >&2; exit 1; }
 
 say "three idle members for $seconds s"
-sleep 5
+sleep 20
 # shellcheck disable=SC2046
 watch_idle idle $(daemons)
 memory_sample idle
+[ "${1:-}" != idle ] || exit 0
 for i in $(seq "$rounds"); do
     say "deploy, update and remove, round $i"
     deploy "$i" deploy

@@ -72,7 +72,7 @@ input_far() { pipe | w 2 exec -i app.box.1 "${counter[@]}"; }
 
 measure() { # measure TRANSFER: sample its rate, and leave that in $measured
     local start got least=$bytes
-    [ "$1" != logs_far ] || least=$((bytes / 10))
+    [ "$1" != logs_far ] || least=$((bytes / 10 / 200 * 200)) # whole lines
     start=$(now)
     if [[ $1 = input_* ]]; then got=$("$1"); else got=$("$1" | dd of=/dev/null bs=65536 2>&1 | sed -n 's/ bytes.*//p'); fi
     measured=$((got * 1000 / ($(now) - start)))

@@ -9,9 +9,13 @@ void api_reply(struct api_call *c, const void *record)
 {
     cleanup_buf struct buf body = BUF_INIT;
     record_encode(c->verb->reply, record, &body);
+    api_reply_encoded(c, (struct bytes){(unsigned char *)body.data, body.len});
+}
+
+void api_reply_encoded(struct api_call *c, struct bytes body)
+{
     mem_reuse_for(body.len);
-    struct reply reply = {.body = {(unsigned char *)body.data, body.len}};
-    c->answer(c, &reply);
+    c->answer(c, &(struct reply){.body = body});
 }
 
 void api_fail(struct api_call *c, const struct err *err)

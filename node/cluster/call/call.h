@@ -60,6 +60,9 @@ struct api_call {
 /* Answer with a record of the API method's reply type (borrowed) and free @c. */
 void api_reply(struct api_call *c, const void *record);
 
+/* Like api_reply(), for a record that is encoded already. */
+void api_reply_encoded(struct api_call *c, struct bytes body);
+
 /* Answer with an error and free @c. */
 void api_fail(struct api_call *c, const struct err *err);
 

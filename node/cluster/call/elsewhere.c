@@ -16,17 +16,12 @@ static void on_reply(void *arg, const struct err *err, const struct reply *reply
 {
     struct api_call *c = arg;
     struct err remote = {0};
-    void *record = mem_alloc(1, c->verb->reply->size);
-    const struct record_type *type = c->verb->reply;
     if (err->code != 0)
         api_fail(c, err);
-    else if (reply_get_err(reply, &remote) < 0 ||
-             record_decode(type, reply->body.data, reply->body.len, false, record, &remote) < 0)
+    else if (reply_get_err(reply, &remote) < 0)
         api_fail(c, &remote);
-    else
-        api_reply(c, record);
-    record_release(type, record);
-    free(record);
+    else /* whoever has asked checks the record when it decodes it */
+        api_reply_encoded(c, reply->body);
 }
 
 /* Ask member @node what @c asks. */
