@@ -47,18 +47,43 @@ static bool add_path(struct slot_copy *paths, const char *path)
     return true;
 }
 
-/* Append the image's VOLUMEs that get a volume. False if the node does not have the image. */
-static bool add_of_image(struct cli *cli, const struct spec *spec, struct slot_copy *paths)
+/* What the node has said about each image so far. Many services often share one. */
+struct known_images {
+    struct cli *cli;
+    struct known_image {
+        const char *name;
+        bool exists;
+        struct image_record record;
+    } * list;
+    size_t list_n;
+};
+
+/* Returns NULL if the node does not have the image. */
+static const struct image_record *find_image(struct known_images *images, char *name)
 {
-    cleanup_of(image_record) struct image_record image = {0};
-    struct err ignored;
+    size_t i = 0;
+    while (i < images->list_n && !str_equal(images->list[i].name, name))
+        i++;
+    if (i == images->list_n) {
+        struct known_image image = {.name = name};
+        image.exists = cli_call(images->cli, "image.inspect", &(struct image_request){.name = name},
+                                &image.record, &(struct err){0}) == 0;
+        LIST_ADD(images->list) = image;
+    }
+    return images->list[i].exists ? &images->list[i].record : NULL;
+}
+
+/* Append the image's VOLUMEs that get a volume. False if the node does not have the image. */
+static bool add_of_image(struct known_images *images, const struct spec *spec,
+                         struct slot_copy *paths)
+{
     if (spec->lifecycle.fresh_volumes)
         return true;
-    if (cli_call(cli, "image.inspect", &(struct image_request){.name = spec->image}, &image,
-                 &ignored) < 0)
+    const struct image_record *image = find_image(images, spec->image);
+    if (!image)
         return false;
-    for (size_t i = 0; i < image.volumes_n; i++) {
-        cleanup_free char *path = host_path_clean(image.volumes[i]);
+    for (size_t i = 0; i < image->volumes_n; i++) {
+        cleanup_free char *path = host_path_clean(image->volumes[i]);
         if (!mount_of(spec, path) && !is_in_tmpfs(spec, path))
             add_path(paths, path);
     }
@@ -103,7 +128,7 @@ static bool has_new_volume(const struct slot_list_reply *list, const char *title
 
 /* Warn of each existing volume of the service that its tasks will not mount, and append the targets
  * of the others to @paths. A slot remembers all targets that it ever had. */
-static void check_volumes(struct cli *cli, const char *title, const struct spec *spec,
+static void check_volumes(struct known_images *images, const char *title, const struct spec *spec,
                           const struct slot_list_reply *list, struct slot_copy *paths)
 {
     cleanup_of(slot_copy) struct slot_copy of_image = {0}, told = {0};
@@ -117,7 +142,7 @@ static void check_volumes(struct cli *cli, const char *title, const struct spec 
         if (!mount && spec->lifecycle.fresh_volumes && volume->used)
             continue; /* the node says that it keeps this one */
         if (!mount && !asked) {
-            image_known = add_of_image(cli, spec, &of_image);
+            image_known = add_of_image(images, spec, &of_image);
             asked = true;
         }
         bool kept = !mount && (image_known ? slot_copy_has(&of_image, volume->target)
@@ -198,22 +223,22 @@ static bool is_changed(const struct plan_reply *plan, const char *title)
     return plan->changes && plan->items_n == 0;
 }
 
-static void advise(struct cli *cli, const struct deploy_request *request, const char *title,
-                   const struct spec *spec, const struct slot_list_reply *list, bool is_news,
-                   bool ask_images)
+static void advise(struct known_images *images, const struct deploy_request *request,
+                   const char *title, const struct spec *spec, const struct slot_list_reply *list,
+                   bool is_news, bool ask_images)
 {
     cleanup_of(slot_copy) struct slot_copy paths = {0};
     cleanup_buf struct buf text = BUF_INIT;
     for (size_t i = 0; i < spec->mounts_n; i++)
         if (is_anonymous(&spec->mounts[i]) && !spec->mounts[i].read_only)
             add_path(&paths, spec->mounts[i].target);
-    check_volumes(cli, title, spec, list, &paths);
+    check_volumes(images, title, spec, list, &paths);
     if (ask_images && paths.targets_n == 0)
-        add_of_image(cli, spec, &paths);
+        add_of_image(images, spec, &paths);
     for (size_t i = 0; i < spec->stateful.volumes_n; i++)
         add_path(&paths, spec->stateful.volumes[i]);
     check_per_replica(title, spec, list);
-    check_renamed(cli, request, title, list, &paths);
+    check_renamed(images->cli, request, title, list, &paths);
     if (spec->stateful.on)
         return;
     for (size_t i = 0; i < paths.targets_n; i++)
@@ -239,6 +264,7 @@ void slot_advice_print(struct cli *cli, const struct deploy_request *request,
                        const struct plan_reply *plan, bool ask_images)
 {
     cleanup_of(slot_list_reply) struct slot_list_reply list = {0};
+    struct known_images images = {.cli = cli};
     struct err ignored;
     if (cli_call(cli, "slot.list", &(struct filter_request){request->name}, &list, &ignored) < 0)
         return;
@@ -246,9 +272,12 @@ void slot_advice_print(struct cli *cli, const struct deploy_request *request,
         const struct deploy_spec *service = &request->services[i];
         cleanup_free char *title = str_printf("%s.%s", request->name, service->name);
         if (!mode_is_job(service->spec.mode))
-            advise(cli, request, title, &service->spec, &list, !plan || is_changed(plan, title),
+            advise(&images, request, title, &service->spec, &list, !plan || is_changed(plan, title),
                    ask_images);
     }
+    for (size_t i = 0; i < images.list_n; i++)
+        record_release(&image_record_type, &images.list[i].record);
+    free(images.list);
 }
 
 int slot_advice_check_renew(struct cli *cli, struct err *err)

@@ -13,6 +13,7 @@
 enum {
     TIMEOUT_DEFAULT_MS = 300000,
     POLL_MS = 200,
+    GONE_MS = 3000,  /* a slot that is still wanted has a task again by then */
     AWAY_MS = 20000, /* so long may the called member be away */
 };
 
@@ -30,6 +31,7 @@ struct moving {
     bool live;
     char *copying;       /* what its successor last said about copying its data */
     int64_t progress_ms; /* when that was new */
+    int64_t gone_ms;     /* since when its slot has had no task; 0: it has one */
     struct progress progress;
 };
 
@@ -51,6 +53,11 @@ static const struct task_info *find_id(const struct task_list_reply *tasks, int6
     return NULL;
 }
 
+static int fail_as_gone(const struct moving *m, struct err *err)
+{
+    return err_set(err, ERR_NOTFOUND, "%s was stopped or removed during the move", m->name);
+}
+
 /* One look: shows how far it is. *@ret_done: it serves elsewhere. */
 static int look(struct moving *m, const struct task_list_reply *tasks, bool *ret_done,
                 struct err *err)
@@ -64,11 +71,14 @@ static int look(struct moving *m, const struct task_list_reply *tasks, bool *ret
         return err_set(err, ERR_CONFLICT, "%s stays on %s: %s", m->name, m->from,
                        *str_or_empty(old->move_reason) ? old->move_reason
                                                        : "the move was canceled");
+    m->gone_ms = tasks->tasks_n > 0 ? 0 : m->gone_ms ?: clock_boot_ms();
+    if (m->gone_ms != 0 && clock_boot_ms() - m->gone_ms >= GONE_MS)
+        return fail_as_gone(m, err);
     *ret_done = !stays && next && str_equal(next->state, "running") &&
                 !str_equal(next->health, "starting") && !str_equal(next->health, "unhealthy");
     if (*ret_done && str_equal(next->node, m->from))
         return err_set(err, ERR_FAILED,
-                       "%s could not move, and runs on %s again; see 'wherry cluster events'",
+                       "%s could not move, and has restarted on %s; see 'wherry cluster events'",
                        m->name, m->from);
     if (*ret_done && m->live && next->restored_from != m->task_id)
         return err_set(err, ERR_FAILED,
@@ -108,6 +118,8 @@ static int await(struct moving *m, int64_t given_ms, struct err *err)
             answered_ms = now_ms;
             rv = look(m, &tasks, &done, err);
             record_release(&task_list_reply_type, &tasks);
+        } else if (rv == ERR_NOTFOUND) {
+            fail_as_gone(m, err);
         } else if (cli_may_retry(rv) && now_ms - answered_ms < AWAY_MS) {
             rv = 0;
         }

@@ -3,9 +3,14 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
+#include "node/common/stalls.h"
 
 #include <sys/param.h>
 #include <utlist.h>
+
+enum {
+    YIELDS_MAX = 4,
+};
 
 struct fd_watch {
     struct fd_watch *next;
@@ -27,6 +32,7 @@ struct controller {
     size_t holds;
     int64_t pause_ms;       /* the last of controller_back_off(); 0: none */
     uint64_t not_before_ms; /* its end, on the loop's clock */
+    int yields;             /* turns for which the step that is due has waited */
     bool stepping;
     bool deferred; /* a step waits for the holds */
     bool stopped, ended;
@@ -59,6 +65,13 @@ static void on_timer(uv_timer_t *timer)
     c->deferred = has_flag(c, CONTROLLER_SERIAL) && c->holds > 0;
     if (c->deferred || !c->ops->step)
         return;
+    if (has_flag(c, CONTROLLER_YIELDS) && c->yields < YIELDS_MAX &&
+        stalls_turn_is_long(c->daemon->stalls)) {
+        c->yields++;
+        controller_wake_in(c, 1);
+        return;
+    }
+    c->yields = 0;
     c->stepping = true;
     c->ops->step(c->self);
     c->stepping = false;

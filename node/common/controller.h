@@ -47,6 +47,9 @@ enum controller_flags {
     CONTROLLER_LEADER_ONLY = 1 << 1,
     /* The controller keeps running while the daemon stops, until controllers_close(). */
     CONTROLLER_STOPS_LAST = 1 << 2,
+    /* Its step reads whole tables. So it waits a few turns of the loop for one that is not long
+     * already, or all such steps would add up to one stall after a change. */
+    CONTROLLER_YIELDS = 1 << 3,
 };
 
 /* The settings and callbacks of a controller. Each callback is optional, and gets the @self that

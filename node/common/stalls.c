@@ -19,6 +19,7 @@ struct stalls {
 
 enum {
     STALL_LOG_MS = 200,
+    LONG_TURN_MS = 4,
 };
 
 /* One turn of the loop lies between two prepares; what it did not idle in poll, it worked. */
@@ -37,6 +38,13 @@ static void on_prepare(uv_prepare_t *handle)
     s->seen.over_100ms += busy_us > 100000;
     if (busy_us > STALL_LOG_MS * 1000)
         log_warn("loop", "one event loop iteration took %lld ms", (long long)(busy_us / 1000));
+}
+
+bool stalls_turn_is_long(const struct stalls *s)
+{
+    return s && clock_mono_ns() - s->last_ns -
+                        (int64_t)(uv_metrics_idle_time(s->prepare.loop) - s->last_idle_ns) >
+                    LONG_TURN_MS * INT64_C(1000000);
 }
 
 /* libuv forgets how long it slept when a signal interrupts it, so the sleep would count as work.

@@ -5,6 +5,7 @@
 #ifndef WHERRY_NODE_COMMON_STALLS_H
 #define WHERRY_NODE_COMMON_STALLS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct stalls;
@@ -17,6 +18,10 @@ struct stalls *stalls_new(struct uv_loop_s *loop);
 
 /* The loop runs from now on: the time since stalls_new() was the start, and is no turn. */
 void stalls_started(struct stalls *s);
+
+/* Return true if this turn has taken so long that work which can wait should go to the next one. @s
+ * may be NULL. */
+bool stalls_turn_is_long(const struct stalls *s);
 
 /* Stop measuring and free, once the loop has run a last time. */
 void stalls_free(struct stalls *s);

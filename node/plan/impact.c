@@ -268,6 +268,8 @@ static bool finishes_first(const struct view *view, const struct service *s,
     return finishes;
 }
 
+#define MOVE_VOLUME_FIRST "To keep it running, first run 'wherry volume move VOLUME NODE'.\n"
+
 /* Say what becomes of the task of @u, if that is on @node. */
 static void explain(const struct view *view, const struct node *node, const struct unplaced *u,
                     struct buf *out)
@@ -285,7 +287,7 @@ static void explain(const struct view *view, const struct node *node, const stru
     unplaced_explain(u, out);
     buf_puts(out, ".\n");
     if (node->status == NODE_UP && u->refused[REFUSED_VOLUME] > 0)
-        buf_puts(out, "To keep it running, first run 'wherry volume move VOLUME NODE'.\n");
+        buf_puts(out, MOVE_VOLUME_FIRST);
 }
 
 /* Copy the host paths of @view, without the homes that @node loses because it has nothing there. */
@@ -425,6 +427,9 @@ void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out)
 void impact_of_live_drain(struct daemon *d, const struct node *node, struct buf *out)
 {
     struct view view;
+    if (strstr(str_or_empty(out->data), MOVE_VOLUME_FIRST))
+        buf_puts(out,
+                 "To keep its memory too, run 'wherry service move --live TASK NODE' instead.\n");
     view_read(d->store, daemon_now_ms(d), &view);
     for (const struct task *t = view.tasks; t < view.tasks + view.tasks_n; t++) {
         const struct service *s = service_of(&view, t->service_id);

@@ -52,7 +52,8 @@ struct live_move {
  * Take a live move to @phase. The leader begins it, and names the old task and @successor_id. All
  * later changes come from the node of the task @task_id, and name the move by its @index. With
  * LIVE_NONE the move has failed, and @error says why. Fails with ERR_CONFLICT if it is not that
- * task's turn.
+ * task's turn, with ERR_BUSY if its named volumes are not ready, and with ERR_UNSUPPORTED if they
+ * cannot move any more.
  */
 struct change_live_move {
     int64_t task_id;

@@ -70,6 +70,14 @@ static void list_revisions(struct store *store, const struct deploy_request *req
     }
 }
 
+static bool has_sleeper(const struct deploy_request *request)
+{
+    for (size_t i = 0; i < request->services_n; i++)
+        if (request->services[i].spec.sleep.after_ms > 0)
+            return true;
+    return false;
+}
+
 static void on_deployed(void *arg, const struct change_result *result)
 {
     struct deploying *w = arg;
@@ -84,7 +92,8 @@ static void on_deployed(void *arg, const struct change_result *result)
             w->reply.revision = stack.revision;
             record_release(&stack_type, &stack);
         }
-        sleep_plan_note(w->call->daemon->store, str_or_empty(w->request.name), &w->reply);
+        if (has_sleeper(&w->request))
+            sleep_plan_note(w->call->daemon->store, str_or_empty(w->request.name), &w->reply);
         api_reply(w->call, &w->reply);
     }
     deploying_free(w);

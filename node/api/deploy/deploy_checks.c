@@ -19,6 +19,7 @@
 #include "node/cluster/member/feature_level.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
+#include "node/common/stalls.h"
 #include "node/network/acme/site_certificates.h"
 #include "node/network/ingress/route_report.h"
 #include "node/plan/backup_coverage.h"
@@ -512,7 +513,12 @@ static void begin_check(struct deploying *w)
     resume(w);
 }
 
-static void resume(void *arg)
+static void do_nothing(void *arg)
+{
+    (void)arg;
+}
+
+static void go_on(void *arg)
 {
     struct deploying *w = arg;
     if (w->err.code == 0 && w->call->daemon->stopping)
@@ -529,6 +535,17 @@ static void resume(void *arg)
         w->on_passed(w);
     else
         begin_check(w);
+}
+
+/* With a thousand services each check takes milliseconds, so the loop gets turns between them. */
+static void resume(void *arg)
+{
+    struct deploying *w = arg;
+    struct daemon *d = w->call->daemon;
+    if (w->err.code == 0 && !d->stopping && stalls_turn_is_long(d->stalls))
+        daemon_job(d, POOL_CALLS, do_nothing, go_on, w);
+    else
+        go_on(w);
 }
 
 void deploy_checks_run(struct api_call *c, const struct deploy_request *request, bool is_plan,

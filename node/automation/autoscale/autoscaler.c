@@ -321,6 +321,7 @@ static void release(void *self)
 }
 
 static const struct controller_ops ops = {
+    .flags = CONTROLLER_YIELDS,
     .tables = TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_NODE),
     .step = step,
     .on_change = on_change,

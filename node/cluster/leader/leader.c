@@ -287,7 +287,7 @@ static void release(void *self)
 }
 
 static const struct controller_ops ops = {
-    .flags = CONTROLLER_STOPS_LAST,
+    .flags = CONTROLLER_STOPS_LAST | CONTROLLER_YIELDS,
     .tables = RELEVANT,
     .step = run_round,
     .on_change = on_change,

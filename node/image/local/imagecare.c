@@ -235,7 +235,7 @@ static void on_change(void *self, uint64_t tables)
 }
 
 static const struct controller_ops keeper_ops = {
-    .flags = CONTROLLER_SERIAL,
+    .flags = CONTROLLER_SERIAL | CONTROLLER_YIELDS,
     .tables = NAMING_TABLES | TABLE_BIT(TABLE_NODE),
     .gather_ms = SOON_MS,
     .step = keep,

@@ -233,6 +233,7 @@ static void release(void *self)
 }
 
 static const struct controller_ops ops = {
+    .flags = CONTROLLER_YIELDS,
     .tables = ANY_TABLE,
     .step = step,
     .on_change = on_change,

@@ -212,6 +212,8 @@ static void on_proposed(void *arg, const struct change_result *result)
     a->live.is_proposing = false;
     if (p->move == a->live.move && result->err.code == 0 && p->phase != LIVE_NONE)
         a->live.accepted = p->phase;
+    else if (p->move == a->live.move && result->err.code == ERR_UNSUPPORTED && !a->live.error)
+        a->live.error = str_copy(result->err.msg);
     else if (p->move == a->live.move)
         try_later(a); /* unless the row has changed by then */
     agent_step(a);

@@ -304,6 +304,7 @@ static void release(void *self)
 }
 
 static const struct controller_ops ops = {
+    .flags = CONTROLLER_YIELDS,
     .tables = RELEVANT | EGRESS_RELEVANT | TABLE_BIT(TABLE_EGRESS_POLICY),
     .step = step,
     .on_change = on_change,

@@ -55,7 +55,7 @@ char *checkpoint_read_error(const char *dir, const char *name)
     return error;
 }
 
-/* Neither runc nor crun has options for all of these. Without cgroup-root, CRIU would restore the
+/* Neither runc nor crun has options for these. Without cgroup-root, CRIU would restore the
  * processes into the cgroup that they came from, where nobody looks for them. */
 int checkpoint_configure(const struct runtime *rt, const char *id, const char *dir,
                          char ***ret_environment, struct err *err)
@@ -63,7 +63,7 @@ int checkpoint_configure(const struct runtime *rt, const char *id, const char *d
     cleanup_free char *group = container_group(rt, id);
     cleanup_free char *work = str_printf("%s/" CHECKPOINT_WORK, dir);
     cleanup_free char *path = str_printf("%s/criu.conf", work);
-    cleanup_free char *text = str_printf("tcp-close\nfile-locks\nnetwork-lock nftables\n"
+    cleanup_free char *text = str_printf("tcp-close\nnetwork-lock nftables\n"
                                          "ghost-limit 1G\ncgroup-root %s\n",
                                          group);
     if (file_mkdirs(work, 0700, err) < 0 ||
@@ -81,10 +81,8 @@ static int explain_failure(const struct oci_runtime *oci, const char *dir, struc
 {
     cleanup_free char *cause = checkpoint_read_error(dir, "dump.log");
     if (cause)
-        return err_set(
-            err, ERR_UNSUPPORTED,
-            "CRIU cannot checkpoint: %.150s; 'criu check' tests whether CRIU works on the node",
-            cause);
+        return err_set(err, ERR_UNSUPPORTED,
+                       "CRIU: %.150s (if no task can move, run 'criu check' on the node)", cause);
     return err_set(
         err, ERR_UNSUPPORTED,
         "%.32s cannot checkpoint: %.80s; this requires criu, an OCI runtime with "
@@ -102,17 +100,14 @@ int checkpoint_dump(struct runtime *rt, const char *id, const char *dir, bool le
     cleanup_free char *group = container_group(rt, id);
     cleanup_buf struct buf said = BUF_INIT;
     const bool was_frozen = freeze_is_on(rt, group);
-    const char *argv[] = {oci->path,
-                          "--root",
-                          root,
-                          "checkpoint",
-                          "--image-path",
-                          images,
-                          "--work-path",
-                          work,
-                          leave_running ? "--leave-running" : id,
-                          leave_running ? id : NULL,
-                          NULL};
+    const char *argv[12] = {oci->path,      "--root", root,          "checkpoint",
+                            "--image-path", images,   "--work-path", work};
+    size_t n = 8;
+    if (leave_running)
+        argv[n++] = "--leave-running";
+    if (!str_equal(oci->name, "runsc")) /* which does not use CRIU */
+        argv[n++] = "--file-locks";
+    argv[n] = id;
     char **environment = NULL;
     if (file_remove_tree(images, err) < 0 || file_mkdirs(images, 0700, err) < 0 ||
         checkpoint_configure(rt, id, dir, &environment, err) < 0)

@@ -64,6 +64,7 @@ static char **run_argv(const struct runtime *rt, const struct oci_runtime *oci, 
         cleanup_free char *work = str_printf("--work-path=%s/" CHECKPOINT_WORK, checkpoint);
         add(&argv, &n, images);
         add(&argv, &n, work);
+        add(&argv, &n, "--file-locks");
     }
     add(&argv, &n, "--detach");
     add(&argv, &n, "--bundle");

@@ -410,7 +410,8 @@ static int cancel(struct apply *apply, const struct offsite_restore *given, stru
                        "it is too late to cancel the move of %.100s: its task is being restored",
                        row.destination);
     if (row.phase <= RESTORE_FETCHING || row.origin == ORIGIN_MOVE) {
-        fail(apply, &row, canceled_by("canceled"));
+        fail(apply, &row,
+             canceled_by(row.live_task ? "its volume's move was canceled" : "canceled"));
         return 0;
     }
     const struct err why = canceled_by("canceled");

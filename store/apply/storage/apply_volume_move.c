@@ -124,6 +124,23 @@ static void arrive(struct apply *apply, struct offsite_restore *row)
     end_moving_tasks(apply, row);
 }
 
+/* Return why @volume cannot go with a live move of a task of @service_id, or NULL. */
+static const char *find_live_obstacle(struct apply *apply, int64_t service_id,
+                                      const struct volume *volume)
+{
+    cleanup_of(moving_services) struct moving_services moving;
+    bool is_shared = false;
+    volume_move_services(apply->store, volume->name, &moving);
+    for (size_t i = 0; i < moving.list_n; i++)
+        is_shared |= moving.list[i].id == service_id ? moving.list[i].spec.replicas != 1
+                                                     : !moving.list[i].stopped;
+    return volume_is_replicated(volume)    ? "has two copies"
+           : *str_or_empty(volume->folder) ? "is a directory on its node"
+           : *str_or_empty(volume->files)  ? "has files of the project"
+           : is_shared                     ? "is also used by other tasks"
+                                           : NULL;
+}
+
 /* Fails with ERR_BUSY if @moves have to wait, and otherwise if they can never go on. */
 static int check_moves(struct apply *apply, const struct change_offsite_restore *moves,
                        struct err *err)
@@ -140,6 +157,12 @@ static int check_moves(struct apply *apply, const struct change_offsite_restore 
             return err_set(err, ERR_CONFLICT,
                            "the volume was assigned to another node during the move, so the move "
                            "was not completed");
+        cleanup_of(task) struct task task = {0};
+        const char *obstacle = store_get(apply->store, TABLE_TASK, row->live_task, &task) == 0
+                                   ? find_live_obstacle(apply, task.service_id, &volume)
+                                   : NULL;
+        if (obstacle)
+            return err_set(err, ERR_UNSUPPORTED, "volume %.100s %s", volume.name, obstacle);
         if (work && row->phase == RESTORE_FETCHING)
             return err_set(err, ERR_BUSY, "%.130s has to finish first", work);
     }
@@ -291,22 +314,6 @@ int apply_volume_move(struct apply *apply, const struct change_volume_move *chan
     return begin_group(apply, change, 0, err);
 }
 
-/* Return why @volume cannot go with a live move of a task of @service, or NULL. */
-static const char *find_live_obstacle(struct apply *apply, const struct service *service,
-                                      const struct volume *volume)
-{
-    cleanup_of(moving_services) struct moving_services moving;
-    bool is_shared = service->spec.replicas != 1;
-    volume_move_services(apply->store, volume->name, &moving);
-    for (size_t i = 0; i < moving.list_n; i++)
-        is_shared |= moving.list[i].id != service->id && !moving.list[i].stopped;
-    return volume_is_replicated(volume)    ? "has two copies"
-           : *str_or_empty(volume->folder) ? "is a directory of its node"
-           : *str_or_empty(volume->files)  ? "has files of the project"
-           : is_shared                     ? "is also used by other tasks"
-                                           : NULL;
-}
-
 int volume_move_begin_live(struct apply *apply, const struct service *service, struct task *task,
                            int64_t node_id, struct err *err)
 {
@@ -319,7 +326,7 @@ int volume_move_begin_live(struct apply *apply, const struct service *service, s
             store_find(apply->store, TABLE_VOLUME, str_or_empty(mount->source), &volume) < 0 ||
             volume_is_anywhere(&volume))
             continue;
-        const char *obstacle = find_live_obstacle(apply, service, &volume);
+        const char *obstacle = find_live_obstacle(apply, service->id, &volume);
         if (obstacle)
             return err_set(err, ERR_UNSUPPORTED,
                            "%s cannot move with its memory, because its volume %.100s %s", title,

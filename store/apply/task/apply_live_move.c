@@ -220,7 +220,7 @@ static int go_on(struct apply *apply, struct pair_of_tasks *tasks, enum live_pha
     const bool copies = phase == LIVE_COPYING;
     if (group != 0 &&
         volume_move_check(apply, group, copies ? RESTORE_FETCHING : RESTORE_EXCHANGING, err) < 0)
-        return err->code;
+        return err->code == ERR_BUSY ? ERR_BUSY : (err->code = ERR_UNSUPPORTED);
     put_tasks(apply, tasks, phase);
     if (group != 0 && copies)
         volume_move_go_on(apply, group);

@@ -98,6 +98,7 @@ STAGED_RUN(live_moves_take_a_named_volume_there_and_back)
     const int home = begin_with("", ""), other = (home + 1) % 3;
     const int64_t memory = db()->memory;
     expect(lines(exits(2, N1, "service move --live shop.db.1"), "name the node"));
+    expect(lines(exits(12, N1, "node drain --live n%d", home + 1), "service move --live TASK"));
     for (int round = 0; round < 3; round++) {
         const int to = round % 2 ? home : other;
         succeeds(N1, "service move --live shop.db.1 n%d", to + 1);
@@ -151,6 +152,37 @@ STAGED_RUN(live_moves_do_not_take_a_volume_from_other_tasks)
                  "shop_data is also used by other tasks"));
 }
 
+/* Returns when the move has been under way for @ms. */
+static void begin_move(int from, int to, int64_t ms)
+{
+    succeeds(N1, "service move -d --live shop.db.1 n%d", to + 1);
+    for (const int64_t end_ms = world->now_ms + 10000; !is_paused_on(from); pass_time(5))
+        expect(world->now_ms < end_ms);
+    pass_time(ms);
+}
+
+STAGED_RUN(live_moves_end_when_another_task_starts_on_their_volume)
+{
+    db_volume = "'data:/named'";
+    const int home = begin_with("", "}, reader: {image: web, volumes: ['data:/data:ro']");
+    const int64_t memory = db()->memory;
+    succeeds(N1, "stop shop.reader");
+    begin_move(home, (home + 1) % 3, 0);
+    succeeds(N1, "start shop.reader");
+    pass_time(10000);
+    expect(has_settled() && db()->machine == home && db()->memory == memory);
+}
+
+STAGED_RUN(live_moves_say_that_their_service_was_stopped)
+{
+    const int home = begin_with("", "");
+    struct user_command *move = wherry_start(N1, "service move --live shop.db.1");
+    for (const int64_t end_ms = world->now_ms + 10000; !is_paused_on(home); pass_time(1))
+        expect(world->now_ms < end_ms);
+    succeeds(N1, "stop shop.db");
+    expect(lines(wherry_await(move)->output, "was stopped or removed during the move"));
+}
+
 /* @command comes at ever later moments of a move. */
 static void interrupt_moves(const char *command, bool keeps_memory)
 {
@@ -186,15 +218,6 @@ STAGED_RUN(live_moves_are_refused_or_asked_about_if_memory_cannot_go_along)
     expect(db()->machine == home);
     expect(lines(succeeds(N1, "node drain --live --yes n%d", home + 1), "without its memory"));
     within(10, has_settled() && db()->machine != home);
-}
-
-/* Returns when the move has been under way for @ms. */
-static void begin_move(int from, int to, int64_t ms)
-{
-    succeeds(N1, "service move -d --live shop.db.1 n%d", to + 1);
-    for (const int64_t end_ms = world->now_ms + 10000; !is_paused_on(from); pass_time(5))
-        expect(world->now_ms < end_ms);
-    pass_time(ms);
 }
 
 STAGED_RUN(live_moves_keep_the_memory_whenever_a_daemon_is_killed)

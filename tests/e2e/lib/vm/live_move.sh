@@ -81,7 +81,8 @@ test_case "a drain takes it back" drains
 restarts() { replaced_by app.cache.1 cli restart app && equal "$(redis dbsize) $(inside app.cache.1 'cat /data/note')" "0 volume"; }
 test_case "a restart gives it new memory, and keeps the volume" restarts
 
-sed -i 's|^    ports:.*|&\n    volumes: ["data:/data"]|; $a volumes: {data: {}}' "$file"
+# In cluster mode, Redis holds a lock on a file of the volume.
+sed -i 's|local]|local, --cluster-enabled, "yes"]|; s|^    ports:.*|&\n    volumes: ["data:/data"]|; $a volumes: {data: {}}' "$file"
 test_case "Redis gets a named volume" fill
 before=$(fingerprint)
 program=$(find "$LAB_DATA/$(other_node)/images/layers" -name redis-check-rdb)

@@ -3,6 +3,7 @@
 #include "tests/unit/node/controllers.h"
 
 #include "base/base.h"
+#include "node/common/stalls.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -130,6 +131,24 @@ static void a_step_that_wakes_itself_lets_the_loop_poll(void **state)
     controller_wake(p->controller);
     turn();
     assert_in_range(p->steps, 1, 2); /* newer versions of libuv run timers twice in a turn */
+}
+
+static void a_step_that_yields_waits_for_a_short_turn_but_not_for_ever(void **state)
+{
+    (void)state;
+    static const struct controller_ops yields = OPS(.flags = CONTROLLER_YIELDS);
+    const struct part *patient = add('a', &yields), *other = add('b', &plain);
+    int turns = 0;
+    d.stalls = stalls_new(&d.loop);
+    controller_wake(patient->controller);
+    controller_wake(other->controller);
+    for (; patient->steps == 0 && turns < 100; turns++) {
+        usleep(10000); /* outside of a poll, this counts as work */
+        turn();
+        assert_int_equal(other->steps, 1);
+    }
+    assert_in_range(turns, 2, 5);
+    stalls_free(steal(&d.stalls));
 }
 
 static void ticks_fall_on_multiples_of_their_period(void **state)
@@ -309,6 +328,7 @@ int main(void)
         TEST(many_changes_of_its_tables_take_one_step),
         TEST(a_wake_never_puts_a_step_off),
         TEST(a_step_that_wakes_itself_lets_the_loop_poll),
+        TEST(a_step_that_yields_waits_for_a_short_turn_but_not_for_ever),
         TEST(ticks_fall_on_multiples_of_their_period),
         TEST(a_backoff_doubles_and_outlasts_wakes),
         TEST(a_serial_step_waits_for_every_hold),
