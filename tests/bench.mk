@@ -106,7 +106,18 @@ bench-wear: deps
 bench-compile: deps
 	tests/bench/compile.sh
 
-.PHONY: bench-transfer bench-goals
+# NOMAD=PATH names the binary, as for bench-nomad.
+.PHONY: bench-goals bench-transfer bench-scale
+bench-goals: deps-test
+	$(call install,iperf3 wrk socat docker.io containerd iptables)
+	$(MAKE) all $(O)/tests/bench/probe
+	tests/bench/goals.sh
+
+bench-scale: deps
+	$(MAKE) all $(O)/tests/bench/scale_bench
+	BENCH_MEMBERS=100 BENCH_SECONDS=20 tests/bench/members.sh
+	$(O)/tests/bench/scale_bench
+
 bench-transfer: deps-test
 	$(MAKE) all
 	tests/bench/transfer.sh

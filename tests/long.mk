@@ -13,7 +13,7 @@ LONG_cluster = $(call scripts,fault/kills fault/nemesis fault/power fault/disk f
 LONG_storage = $(call scripts,e2e/volumes/storage_random e2e/volumes/storage e2e/volumes/identity)
 LONG_apps = $(wildcard tests/e2e/apps/*.sh) tests/e2e/services/real_app.sh $(call scripts,e2e/templates/wordpress_long e2e/templates/catalogs_long)
 LONG_churn = $(call scripts,e2e/cluster/churn)
-LONG_steady = $(call scripts,e2e/services/steady_long)
+LONG_steady = $(call scripts,e2e/services/steady_long bench/system_calls)
 LONG_stories = $(call scripts,e2e/cluster/stories_long)
 LONG_services = $(call scripts,fault/single fault/reboots fault/daemon_kills e2e/security/ways_out e2e/web/notify \
   e2e/compose/partners_long)

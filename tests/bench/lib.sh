@@ -24,6 +24,12 @@ sample() { echo "$1 $2" >>"$samples"; }
 
 sample_each() { sed "s/^/$1 /" >>"$samples"; }
 
+# percentile KEY PERCENT: of the samples so far, by the nearest rank
+percentile() {
+    awk -v key="$1" '$1 == key {print $2}' "$samples" | sort -g |
+        awk -v p="$2" '{v[NR] = $1} END {if (NR) print v[int((NR * p + 99) / 100)]}'
+}
+
 now() { date +%s%N; }
 
 since_ms() { echo $((($(now) - $1) / 1000000)); }

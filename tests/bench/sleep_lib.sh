@@ -70,9 +70,3 @@ until_still() {
         sleep 0.4
     done
 }
-
-# percentile KEY PERCENT: of the samples so far, by the nearest rank
-percentile() {
-    awk -v key="$1" '$1 == key {print $2}' "$samples" | sort -g |
-        awk -v p="$2" '{v[NR] = $1} END {if (NR) print v[int((NR * p + 99) / 100)]}'
-}

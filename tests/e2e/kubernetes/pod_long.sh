@@ -68,6 +68,7 @@ services:
     init: true
     command: [sh, -c, 'echo main >>/s/order; echo serving; until [ -e /s/exit ]; do sleep 0.2; done; rm /s/exit']
     user: "1000"
+    restart: always # or an exit soon after the start would complete it
     read_only: true
     environment: {VERSION: "$1"}
     configs: [{source: note, target: /conf/deep/note}]
