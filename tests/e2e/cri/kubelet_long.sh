@@ -89,7 +89,7 @@ in_pod_cgroup() {
     local controller container
     for controller in memory cpu pids; do
         for container in web side; do
-            grep . "$(pod_cgroup web "$controller")/$(container_id web "$container")/cgroup.procs" || return 1
+            grep . "$(pod_cgroup web "$controller")/crio-$(container_id web "$container")/cgroup.procs" || return 1
         done
     done
 }
@@ -98,15 +98,15 @@ test_case "the containers are in the pod's cgroup" in_pod_cgroup
 limits_are_set() {
     local id
     id=$(container_id web web)
-    same $((64 << 20)) "$(cgroup_value "$(pod_cgroup web memory)/$id" memory.limit_in_bytes memory.max)" &&
-        same 50000 "$(cgroup_value "$(pod_cgroup web cpu)/$id" cpu.cfs_quota_us cpu.max | cut -d' ' -f1)"
+    same $((64 << 20)) "$(cgroup_value "$(pod_cgroup web memory)/crio-$id" memory.limit_in_bytes memory.max)" &&
+        same 50000 "$(cgroup_value "$(pod_cgroup web cpu)/crio-$id" cpu.cfs_quota_us cpu.max | cut -d' ' -f1)"
 }
 test_case "a container has its memory and CPU limits" limits_are_set
 
 resize_works() {
     k patch pod web --subresource resize -p '{"spec": {"containers": [{"name": "web", "resources": {"limits": {"memory": "80Mi"}}}]}}' &&
         pod_wait web '.containerStatuses[0] | .resources.limits.memory == "80Mi" and .restartCount == 0' &&
-        same $((80 << 20)) "$(cgroup_value "$(pod_cgroup web memory)/$(container_id web web)" memory.limit_in_bytes memory.max)"
+        same $((80 << 20)) "$(cgroup_value "$(pod_cgroup web memory)/crio-$(container_id web web)" memory.limit_in_bytes memory.max)"
 }
 test_case "a resize changes the limit without a restart" resize_works
 
