@@ -22,6 +22,7 @@
 enum {
     USAGE_EVERY_MS = 1000,
     DELETE_MS = 60000,
+    ADOPTION_POLL_US = 1000,
     REST_MAX = 1 << 20, /* bytes that a pipe can hold at the end; others may go on writing */
 };
 
@@ -121,6 +122,19 @@ static int take_terminal(struct program *p, int listener, struct err *err)
     return 0;
 }
 
+/* To detach, crun starts the program from a child of its own, which may outlive crun for a moment.
+ * Only after that is the program our child, and can be waited for. */
+static int await_adoption(pid_t pid, struct err *err)
+{
+    siginfo_t info;
+    while (waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) < 0) {
+        if (errno != ECHILD || kill(pid, 0) < 0)
+            return err_errno(err, errno, "guest: wait for the program");
+        usleep(ADOPTION_POLL_US);
+    }
+    return 0;
+}
+
 /* The working folder is @dir. */
 static int start(struct program *p, const char *dir, struct err *err)
 {
@@ -151,6 +165,8 @@ static int start(struct program *p, const char *dir, struct err *err)
     if (file_read("pid", 32, &pid, err) < 0)
         return err->code;
     p->pid = atoi(pid.data);
+    if (await_adoption(p->pid, err) < 0)
+        return err->code;
     return p->terminal ? take_terminal(p, listener, err) : 0;
 }
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A runtime class whose pods have a kernel of their own: a virtual machine."""
+import contextlib
 import glob
 import os
 import shutil
@@ -14,6 +15,16 @@ node.start()
 guest_cases(node, "vm", "qemu-system")
 pod = node.pod("vm", linux={"resources": {"memory_limit_in_bytes": 64 << 20, "cpu_quota": 50000, "cpu_period": 100000}})
 main = node.launch(pod)
+
+
+@case
+def containers_that_start_together_each_run_to_their_end():
+    containers = [node.create(pod, "echo done; exit 7") for _ in range(24)]
+    for start in [node.begin("StartContainer", container_id=container) for container in containers]:
+        start.result()
+    same({(node.exited(container).exit_code, node.logs(container)) for container in containers}, {(7, "done")})
+    for container in containers:
+        node.RemoveContainer(container_id=container)
 
 
 @case
@@ -50,7 +61,11 @@ def the_host_enforces_read_only_and_takes_a_removed_containers_files_back():
         return {fields[3]: fields[5] for fields in mounts if fields[4].startswith("/joined/" + box[:32])}
 
     def open_mounts():
-        return {line for path in glob.glob(f"/proc/{server}/fdinfo/*") for line in read(path).splitlines() if line.startswith("mnt_id")}
+        lines = set()
+        for path in glob.glob(f"/proc/{server}/fdinfo/*"):
+            with contextlib.suppress(FileNotFoundError):  # it was closed meanwhile
+                lines.update(line for line in read(path).splitlines() if line.startswith("mnt_id"))
+        return lines
     own = {"mnt_id:\t" + line.split()[0] for line in read(f"/proc/{server}/mountinfo").splitlines() if box[:32] in line}
     assert own & open_mounts()
     same([options[:3] for source, options in served().items() if source.endswith(("/config", "/share"))], ["ro,", "ro,"])
