@@ -59,7 +59,7 @@ done
 echo "| | Result | Goal | Met |"
 echo "| --- | --: | --: | --- |"
 while IFS='|' read -r what ours base goal; do
-    awk -v what="$what" -v ours="$(median "$ours")" -v base="$([ -z "$base" ] && echo 1 || median "$base")" -v goal="$goal" 'BEGIN {
+    awk -v what="$what" -v ours="$(median "$ours")" -v base="$(if [ -n "$base" ]; then median "$base"; else echo 1; fi)" -v goal="$goal" 'BEGIN {
         if (ours == "" || base + 0 == 0) { printf "| %s | | %s | not measured |\n", what, goal; exit }
         x = ours / base; limit = substr(goal, 4) + 0
         printf "| %s | %.*f | %s | %s |\n", what, x < 10 ? 2 : 0, x, goal, (goal ~ /^>/ ? x >= limit : x <= limit) ? "yes" : "no" }'

@@ -16,13 +16,13 @@ is_traced() { ! grep -q '^TracerPid:\s0$' /proc/"$1"/task/*/status; }
 # out, and so are those that only wait for another thread.
 count() {
     local n tracer options=()
-    for n in 1 2 3; do options+=(-p "$(daemon_pid $n)"); done
+    for n in 1 2 3; do options+=(-p "$(daemon_pid "$n")"); done
     strace -qq -c -f -b execve -e 'trace=!futex,restart_syscall' -o "$LAB_RUN/$1.calls" "${options[@]}" 2>/dev/null &
     tracer=$!
-    for n in 1 2 3; do wait_for 10 strace is_traced "$(daemon_pid $n)" || return 1; done
+    for n in 1 2 3; do wait_for 10 strace is_traced "$(daemon_pid "$n")" || return 1; done
     "${@:2}" >/dev/null || return 1
-    kill -INT $tracer
-    wait $tracer
+    kill -INT "$tracer"
+    wait "$tracer"
     awk '$NF == "total" {print $4}' "$LAB_RUN/$1.calls"
 }
 
