@@ -189,7 +189,8 @@ host_remove_cgroups() {
 
 host_down() {
     local n=$1
-    [ ! -e "$LAB_RUN/$n.pid" ] || daemon_kill "$n"
+    # If the daemon has been gone for long, a process outside the lab may have its ID.
+    [ ! -e "$LAB_RUN/$n.pid" ] || [ "/proc/$(daemon_pid "$n")/ns/net" -ef /proc/self/ns/net ] || daemon_kill "$n"
     host_reap "$n"
     host_unmount "$n"
     host_remove_cgroups "$n"

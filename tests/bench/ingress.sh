@@ -23,7 +23,7 @@ sample rss $(($(memory_sum Rss "$(daemon_pid 1)" "$ours") - rss))
 sample pss $(($(memory_sum Pss "$(daemon_pid 1)" "$ours") - pss))
 
 pem=$(echo "$LAB_RUN"/1/ingress/*.pem)
-task=$(tell_proxy 1 "show servers state" | awk '$2 == "r0" {print $5}')
+task=$(tell_proxy 1 "show servers state" | awk '$2 == "r0" && $4 != "relay" {print $5; exit}')
 cat >"$LAB_RUN/bare.cfg" <<CONFIG
 global
     maxconn 1000
