@@ -58,7 +58,7 @@ int volume_move_begin_live(struct apply *apply, const struct service *service, s
 int volume_move_check(struct apply *apply, int64_t group, enum offsite_restore_phase phase,
                       struct err *err);
 
-/* Take the volume moves of @group to their next phase, without a check. */
+/* Take the volume moves of @group to their next phase, unless their node has been removed. */
 void volume_move_go_on(struct apply *apply, int64_t group);
 
 /* Return true if a task may be running on the copy that @row has made. Then only its live move can

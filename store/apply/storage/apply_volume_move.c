@@ -185,6 +185,13 @@ void volume_move_go_on(struct apply *apply, int64_t group)
     list_group(apply, group, &moves);
     for (size_t i = 0; i < moves.restores_n; i++) {
         struct offsite_restore *row = &moves.restores[i];
+        cleanup_of(node) struct node to = {0};
+        struct err why;
+        /* Only the row of a live move outlasts its node. */
+        if (apply_get(apply, TABLE_NODE, row->node_id, &to, &why) < 0) {
+            volume_move_fail(apply, group, &why);
+            return;
+        }
         if (row->phase == RESTORE_EXCHANGING) {
             arrive(apply, row);
         } else {
