@@ -11,7 +11,7 @@
 #define WHERRY_SCHEDULER_PLACEMENT_COMPANION_H
 
 #include "scheduler/planner.h"
-#include "store/spec/sidecars.h"
+#include "store/spec/runs_beside.h"
 
 #include <stddef.h>
 

@@ -23,10 +23,6 @@ struct sidecars {
     size_t n;
 };
 
-/* Return true if the tasks of @companion run beside those of @host (spec_beside()), as sidecars and
- * other services that join its namespaces do. Pure. */
-bool companion_is_with(const struct service *companion, const struct service *host);
-
 /* True when @service is a sidecar of @partner, and neither is being removed. Pure. */
 bool sidecar_is_of(const struct service *service, const struct service *partner);
 

@@ -2,7 +2,7 @@
 #include "store/storage/volume_move.h"
 
 #include "base/base.h"
-#include "store/spec/sidecars.h"
+#include "store/spec/runs_beside.h"
 #include "store/store.h"
 #include "store/task/run_once.h"
 

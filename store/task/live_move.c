@@ -5,7 +5,7 @@
 #include "base/container/device_request.h"
 #include "base/container/vm_options.h"
 #include "store/model.h"
-#include "store/spec/sidecars.h"
+#include "store/spec/runs_beside.h"
 
 static bool has_companion(const struct service *service, const struct service *all, size_t n)
 {

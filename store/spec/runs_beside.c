@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/spec/runs_beside.h"
+
+#include "base/base.h"
+#include "store/model.h"
+
+bool companion_is_with(const struct service *companion, const struct service *host)
+{
+    const struct spec *spec = &companion->spec;
+    if (!str_equal(spec_beside(spec), host->name))
+        return false;
+    if (!*str_or_empty(spec->network_stack))
+        return companion->stack_id == host->stack_id;
+    /* Only services that have a container_name are checked for companions in other stacks
+     * (node/security/auth/takeover_risks.c). */
+    bool named = *str_or_empty(host->spec.container_name) || spec_is_standalone(&host->spec);
+    return str_equal(spec->network_stack, host->stack) && (named || spec_is_standalone(spec)) &&
+           !host->spec.options.network_host && !*str_or_empty(host->spec.network_of);
+}
