@@ -40,7 +40,7 @@ file=$(find "$LAB_DATA/1/volumes/app_data" -name file)
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=bench -keyout "$LAB_RUN/tls.pem" -out "$LAB_RUN/tls.pem" 2>/dev/null
 nsenter --net="/run/netns/$LAB-1" socat -U "OPENSSL-LISTEN:4433,fork,reuseaddr,cert=$LAB_RUN/tls.pem,verify=0" "OPEN:$file" &
 pids+=($!)
-WHERRY_HOST=unix://$LAB_RUN/2/wherry.sock nsenter --net="/run/netns/$LAB-2" "$WHERRY" port-forward app.box.1 8080:80 >/dev/null &
+WHERRY_HOST=unix://$LAB_RUN/2/wherry.sock nsenter --net="/run/netns/$LAB-2" "$WHERRY" service port-forward app.box.1 8080:80 >/dev/null &
 pids+=($!)
 wait_for 10 "the forwarded port" in_host 2 curl -sfI --noproxy '*' http://127.0.0.1:8080/file || exit 1
 
