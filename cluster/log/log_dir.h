@@ -35,4 +35,7 @@ struct log_content {
 int log_dir_prepare(const char *dir, const struct acknowledged *record, int64_t committed,
                     struct log_content *ret_content, struct err *err);
 
+/* Return true if both of the files in which libraft keeps the term and the vote are whole. */
+bool log_dir_has_both_term_files(const char *dir);
+
 #endif

@@ -160,6 +160,16 @@ static int read_metadata(const char *dir, int number, uint64_t *ret_version, uin
     return 0;
 }
 
+bool log_dir_has_both_term_files(const char *dir)
+{
+    uint64_t version = 0, term, vote;
+    struct err err;
+    for (int i = 1; i <= 2; i++)
+        if (read_metadata(dir, i, &version, &term, &vote, &err) < 0 || version == 0)
+            return false;
+    return true;
+}
+
 /* libraft's files have no checksum; ours says what they are to say. */
 static int compare(const struct log_files *f, const struct acknowledged *r, int number,
                    uint64_t term, uint64_t vote, struct err *err)

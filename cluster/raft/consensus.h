@@ -24,6 +24,7 @@
  * had not reached it leaves the cluster without a leader for good;
  *  - the folder is examined by our own reader first (log_dir.h): damage, a lost vote, or less than
  *    was acknowledged is refused, and what a power cut may leave is put in order;
+ *  - both files for the term exist from the first term on, so an election needs no disk space;
  *  - a leader sends entries again to a member whose disk went back to a snapshot;
  *  - an id is never used twice (apply sees to that).
  *

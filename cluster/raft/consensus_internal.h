@@ -316,6 +316,7 @@ struct consensus {
     struct acknowledged acknowledged;
     raft_term disk_term;      /* the term that libraft has on disk, */
     raft_id disk_vote;        /* and its vote there; 0: none */
+    bool has_both_term_files; /* see promise_prepare_next_term() */
     uint64_t disk_last;       /* index of the last entry that was given to the disk */
     unsigned disk_generation; /* goes up when the log's end is cut off */
     /* Writes that are on disk, of which libraft hears once they are in that record. */
@@ -434,6 +435,10 @@ void promise_snapshot(struct consensus *consensus, uint64_t index);
 /* Before libraft's bootstrap writes the first term, and after. */
 int promise_bootstrap(struct consensus *consensus, struct err *err);
 void promise_bootstrapped(struct consensus *consensus);
+/* libraft writes the term and the vote to two files in turn, and creates each when it first needs
+ * it, which fails on a full disk. Have it create the second one now. Call this whenever disk_term
+ * or disk_vote was set. */
+void promise_prepare_next_term(struct consensus *consensus);
 /* raft_io's set_term and set_vote. */
 int promise_set_term(struct raft_io *io, raft_term term);
 int promise_set_vote(struct raft_io *io, raft_id vote);

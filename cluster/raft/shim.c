@@ -155,6 +155,7 @@ static int shim_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
         return rv;
     c->disk_term = *term;
     c->disk_vote = *voted_for;
+    promise_prepare_next_term(c);
     c->disk_last = *start_index + *n_entries - 1;
     log_mirror_load(&c->mirror, *snapshot, *start_index);
     log_mirror_append(&c->mirror, *entries, *n_entries);

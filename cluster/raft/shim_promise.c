@@ -159,6 +159,15 @@ static int write_term(struct consensus *c, uint64_t term, uint64_t vote)
     return rv < 0 ? fail(c, &err) : 0;
 }
 
+/* A failure costs nothing: libraft then takes the file that exists for the next term, and this is
+ * tried again. */
+void promise_prepare_next_term(struct consensus *c)
+{
+    if (c->own_disk && c->disk_term != 0 && !c->has_both_term_files)
+        c->has_both_term_files =
+            log_dir_has_both_term_files(c->dir) || c->inner.set_vote(&c->io, c->disk_vote) == 0;
+}
+
 /* libraft's file has it too now: what was before need no longer be looked for. The next write of
  * the index says so. */
 static int stored(struct consensus *c, int rv)
@@ -211,6 +220,7 @@ int promise_set_term(struct raft_io *io, raft_term term)
     if (rv == 0) {
         c->disk_term = term;
         c->disk_vote = 0;
+        promise_prepare_next_term(c);
     }
     return refuse(c, rv);
 }
@@ -223,7 +233,9 @@ int promise_set_vote(struct raft_io *io, raft_id vote)
     int rv = write_term(c, c->disk_term, vote);
     if (rv == 0)
         rv = stored(c, c->inner.set_vote(io, vote));
-    if (rv == 0)
+    if (rv == 0) {
         c->disk_vote = vote;
+        promise_prepare_next_term(c);
+    }
     return refuse(c, rv);
 }

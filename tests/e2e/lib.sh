@@ -99,6 +99,7 @@ disturbances() { # disturbances TIME
     [ -d "${LAB_RUN:-}" ] || return 0
     for pid in "$LAB_RUN"/[0-9]*.pid; do
         n=$(basename "$pid" .pid)
+        daemon_alive "$n" || echo "the daemon of n$n does not run; its log ends with: $(tail -2 "$LAB_RUN/$n.log" 2>&1 | paste -sd' ')"
         [ -S "$LAB_RUN/$n/wherry.sock" ] || continue
         echo "stalls of n$n: $(timeout 3 "$WHERRY" -H "unix://$LAB_RUN/$n/wherry.sock" debug stalls 2>/dev/null | head -1 | grep . || echo no answer)"
     done

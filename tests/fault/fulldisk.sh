@@ -27,7 +27,7 @@ room() { rm -f "$LAB_DATA/$1/filler"; }
 warned() { w "$1" status --json 2>/dev/null | jq -e '.[0].warnings[]' 2>/dev/null | grep -q "disk of n$2 is full"; }
 not_warned() { ! warned "$@"; }
 leads() { [ "$(leader "$1")" = "$2" ]; }
-leads_not() { [ -n "$(leader "$1")" ] && [ "$(leader "$1")" != "$2" ]; }
+leads_not() { leader "$1" | grep -vx "$2"; }
 alike() { [ "$(index 1)" = "$(index 2)" ] && [ "$(index 2)" = "$(index 3)" ]; }
 listed_full() { [ "$(w "$1" node ls --json 2>/dev/null | jq -r '[.[] | select(.disk_full) | .name] | join(" ")')" = "$2" ]; }
 
@@ -36,6 +36,29 @@ has_reserve() { [ "$(stat -c %s "$LAB_DATA/$1/reserve")" = $((16 << 20)) ]; }
 test_case "there is room" write 1 first
 test_case "a reserve was made" wait_for 30 "the reserve" has_reserve 1
 test_case "all have it" wait_for 30 "the same index" alike
+
+# --- in the cluster's first election, when a node stores its second term ---
+old=$(leader 1)
+one=$(follower "$old" 1 2 3)
+other=$(seq 3 | grep -vx -e "$old" -e "$one")
+use_up() { # use_up N: to the last block, also those that a sync brings back
+    local size=
+    while [ "$size" != "$(stat -c %s "$LAB_DATA/$1/filler")" ]; do
+        size=$(stat -c %s "$LAB_DATA/$1/filler")
+        sync -f "$LAB_DATA/$1"
+        dd if=/dev/zero bs=1k >>"$LAB_DATA/$1/filler" 2>/dev/null
+    done
+}
+wait_for 30 "the reserve" has_reserve "$one"
+leave "$one" 1000 && use_up "$one"
+wait_for 30 "a part of the reserve" not has_reserve "$one"
+use_up "$one"
+daemon_kill "$old"
+test_case "a node without a free block votes" wait_for 30 "another leader" leads_not "$other" "$old"
+test_case "and goes on running" daemon_alive "$one"
+room "$one"
+daemon_start "$old" && favour "$old"
+test_case "all three catch up" wait_for 30 "the same index" eval 'members_up "$other" 3 && listed_full "$other" "" && alike'
 
 # --- the leader's ---
 old=$(leader 1)

@@ -292,6 +292,17 @@ static void test_a_lost_vote_refuses_the_start(void **state)
     assert_non_null(strstr(err.msg, "metadata1"));
 }
 
+/* libraft would create the second one in the first election, when the disk may be full. */
+static void test_both_files_for_the_term_exist_before_an_election(void **state)
+{
+    struct world *w = *state;
+    world_form(w);
+    for (int id = 1; id <= 3; id++) {
+        cleanup_free char *second = str_printf("%s/metadata2", w->members[id].dir);
+        assert_true(file_exists(second));
+    }
+}
+
 /* --- the index known to be committed ------------------------------------------------------- */
 
 static void test_a_lone_voter_of_three_applies_what_was_committed(void **state)
@@ -439,6 +450,7 @@ int main(void)
         TEST(test_an_unknown_snapshot_version_is_named),
         TEST(test_an_interrupted_installation_is_finished),
         TEST(test_a_lost_vote_refuses_the_start),
+        TEST(test_both_files_for_the_term_exist_before_an_election),
         TEST(test_a_lone_voter_of_three_applies_what_was_committed),
         TEST(test_without_the_progress_file_it_applies_nothing),
         TEST(test_progress_is_written_while_it_runs),
