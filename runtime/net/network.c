@@ -46,6 +46,7 @@ struct network_memory {
     uint32_t mtu;
     bool no_conntrack_zones;    /* the kernel has rejected them */
     bool unpruned;              /* connections that were to be forgotten could not be */
+    bool none_finishing;        /* no connection to a former backend is left (conntrack.h) */
     bool looked;                /* at rules of others … */
     uint32_t looked_generation; /* … when this was the last change to any … */
     bool looked_six;            /* … and there were networks of IPv6, or not */
@@ -353,9 +354,12 @@ static int prune_connections(struct apply *apply, struct err *err)
 {
     struct network_memory *memory = apply->memory;
     bool gone = conntrack_ways_update(&memory->ways, &apply->plan);
-    if (!gone && !memory->last.replaced && !apply->lost && !memory->unpruned)
+    bool finishing = true;
+    gone |= apply->lost && !memory->none_finishing;
+    if (!gone && !memory->last.replaced && !memory->unpruned)
         return 0;
-    int rc = conntrack_prune(apply->filter, &apply->plan, err);
+    int rc = conntrack_prune(apply->filter, &apply->plan, &finishing, err);
+    memory->none_finishing = !finishing;
     if (rc >= 0 && (memory->last.replaced || memory->unpruned))
         rc = conntrack_prune_dns(apply->filter, err);
     memory->unpruned = rc < 0;

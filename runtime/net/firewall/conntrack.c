@@ -45,6 +45,7 @@ struct prune {
     const struct netplan *plan; /* NULL: for conntrack_prune_dns() */
     struct stale *list;
     size_t n;
+    bool finishing; /* a connection was kept only so that it can finish */
 };
 
 static int compare_ways(const void *a, const void *b)
@@ -136,12 +137,10 @@ static uint16_t target_of(const struct network_service *service, const struct tu
 }
 
 /* True when a service address or a published port still leads from @original to the source of
- * @reply, or that is a container that may finish what it has begun. */
+ * @reply. */
 static bool is_current(const struct netplan *plan, const struct tuple *original,
                        const struct tuple *reply)
 {
-    if (original->protocol == IPPROTO_TCP && netplan_has_address(plan, &reply->source))
-        return true;
     const struct network_service *service = netplan_find_service(plan, &original->destination);
     for (size_t i = 0; service && i < service->backends_n; i++)
         if (netip_equal(&service->backends[i], &reply->source))
@@ -157,14 +156,20 @@ static bool is_current(const struct netplan *plan, const struct tuple *original,
     return false;
 }
 
-static bool is_stale(const struct netplan *plan, uint32_t status, const struct tuple *original,
+static bool is_stale(struct prune *prune, uint32_t status, const struct tuple *original,
                      const struct tuple *reply)
 {
+    const struct netplan *plan = prune->plan;
     const struct in6_addr gateway = netip_from4(netname_gateway());
     if (!plan)
         return netip_equal(&reply->source, &gateway) && reply->source_port == PORT_DNS;
-    return (status & IPS_DST_NAT) && netplan_is_ours(plan, &reply->source) &&
-           !is_current(plan, original, reply);
+    if (!(status & IPS_DST_NAT) || !netplan_is_ours(plan, &reply->source) ||
+        is_current(plan, original, reply))
+        return false;
+    const bool may_finish =
+        original->protocol == IPPROTO_TCP && netplan_has_address(plan, &reply->source);
+    prune->finishing |= may_finish;
+    return !may_finish;
 }
 
 static void on_entry(const struct nlmsghdr *msg, void *arg)
@@ -179,7 +184,7 @@ static void on_entry(const struct nlmsghdr *msg, void *arg)
     struct tuple original, reply;
     if (!read_tuple(attrs[CTA_TUPLE_ORIG], &original) ||
         !read_tuple(attrs[CTA_TUPLE_REPLY], &reply) ||
-        !is_stale(prune->plan, ntohl(netlink_u32(attrs[CTA_STATUS])), &original, &reply))
+        !is_stale(prune, ntohl(netlink_u32(attrs[CTA_STATUS])), &original, &reply))
         return;
     struct stale stale = {.family = netip_is4(&original.source) ? AF_INET : AF_INET6,
                           .tuple_len = mnl_attr_get_payload_len(attrs[CTA_TUPLE_REPLY])};
@@ -192,7 +197,8 @@ static void on_entry(const struct nlmsghdr *msg, void *arg)
     prune->list[prune->n++] = stale;
 }
 
-static int delete_stale(struct netlink *nl, const struct netplan *plan, struct err *err)
+static int delete_stale(struct netlink *nl, const struct netplan *plan, bool *ret_finishing,
+                        struct err *err)
 {
     struct nfgenmsg info = {.nfgen_family = AF_UNSPEC, .version = NFNETLINK_V0};
     struct nlmsghdr *msg =
@@ -216,15 +222,18 @@ static int delete_stale(struct netlink *nl, const struct netplan *plan, struct e
     if (rc == 0)
         rc = netlink_flush(nl, err);
     free(prune.list);
+    if (rc == 0)
+        *ret_finishing = prune.finishing;
     return rc < 0 ? rc : (int)prune.n;
 }
 
-int conntrack_prune(struct netlink *nl, const struct netplan *plan, struct err *err)
+int conntrack_prune(struct netlink *nl, const struct netplan *plan, bool *ret_finishing,
+                    struct err *err)
 {
-    return delete_stale(nl, plan, err);
+    return delete_stale(nl, plan, ret_finishing, err);
 }
 
 int conntrack_prune_dns(struct netlink *nl, struct err *err)
 {
-    return delete_stale(nl, NULL, err);
+    return delete_stale(nl, NULL, &(bool){false}, err);
 }

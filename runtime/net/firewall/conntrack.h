@@ -30,8 +30,12 @@ bool conntrack_ways_update(struct conntrack_ways *ways, const struct netplan *pl
 
 /* Delete the entries whose destination was translated into the cluster's ranges by a port or a
  * service address that does not have that backend in @plan; those of TCP only when no container has
- * the backend's address. @nl is a netfilter socket. Returns how many, or an error. */
-int conntrack_prune(struct netlink *nl, const struct netplan *plan, struct err *err);
+ * the backend's address. @nl is a netfilter socket. Returns how many, or an error.
+ * *@ret_finishing says whether any was kept for that reason. If none was, the removal of a
+ * container leaves nothing to delete, because a backend that is out of the plan gets no new
+ * connections. */
+int conntrack_prune(struct netlink *nl, const struct netplan *plan, bool *ret_finishing,
+                    struct err *err);
 
 /* Delete the entries that lead to port 53 of the gateway itself. They are from before the redirect
  * to NETWORK_DNS_PORT, and a resolver that keeps its socket would keep them alive. Returns as

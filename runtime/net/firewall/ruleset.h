@@ -50,7 +50,7 @@ struct ruleset_memory {
 /* How ruleset_sync went. */
 struct ruleset_result {
     bool changed;
-    bool replaced; /* as a whole: what it had before is not known */
+    bool replaced; /* as a whole, and what it had before is not known */
     size_t bytes;  /* of the last update that told the difference only; 0: none */
 };
 

@@ -67,7 +67,7 @@ static int replace(struct netlink *nl, struct ruleset_memory *memory, struct nft
         rc = nft_probe(nl, b, &found, err);
     if (rc < 0)
         return rc;
-    ret->replaced = ret->changed = !found_is(&found, b);
+    ret->changed = !found_is(&found, b);
     if (ret->changed)
         rc = nft_install(nl, b, err);
     if (rc == 0)
@@ -105,16 +105,22 @@ int ruleset_sync_table(struct netlink *nl, const char *table,
     struct err first;
     *ret = (struct ruleset_result){0};
     nft_batch_init(&b, table);
-    if (is_untouched(nl, memory)) {
+    bool known = is_untouched(nl, memory);
+    if (known) {
         b.known = &memory->last;
         build(&b, plan);
-        if (nft_can_update(&memory->last, &b) && update(nl, memory, &b, ret, &first) == 0)
-            return 0;
+        if (nft_can_update(&memory->last, &b)) {
+            if (update(nl, memory, &b, ret, &first) == 0)
+                return 0;
+            known = false;
+        }
         nft_batch_release(&b);
         nft_batch_init(&b, table);
     }
     build(&b, plan);
-    return replace(nl, memory, &b, ret, err);
+    int rc = replace(nl, memory, &b, ret, err);
+    ret->replaced = ret->changed && !known;
+    return rc;
 }
 
 static void build_main(struct nft_batch *b, const void *plan)

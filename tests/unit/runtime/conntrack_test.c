@@ -3,6 +3,7 @@
  */
 #include "base/base.h"
 #include "runtime/net/firewall/conntrack.h"
+#include "runtime/net/netdev.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netplan.h"
 #include "runtime/net/network.h"
@@ -13,6 +14,8 @@
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
+#include <linux/rtnetlink.h>
+#include <net/if.h>
 #include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -114,7 +117,7 @@ static void a_new_connection_from_the_same_port_is_kept(void **state)
     assert_true(add_connection(nl, CLIENT_PORT + 1, GONE));
     assert_true(add_connection(nl, CLIENT_PORT + 2, ALIVE));
     reconnects = true;
-    assert_int_equal(conntrack_prune(nl, &plan, &err), 2);
+    assert_int_equal(conntrack_prune(nl, &plan, &(bool){false}, &err), 2);
     netplan_release(&plan);
     assert_true(add_connection(nl, CLIENT_PORT + 1, ALIVE));
     assert_false(add_connection(nl, CLIENT_PORT + 2, ALIVE));
@@ -165,6 +168,67 @@ static void connections_are_looked_at_when_something_goes(void **state)
     network_memory_free(memory);
 }
 
+/* A rollout takes a backend out, and removes its container later. */
+static void a_container_that_goes_matters_only_if_it_had_connections_to_finish(void **state)
+{
+    (void)state;
+    struct network_backend backends[] = {
+        {address(ALIVE), PORT}, {address(GONE), PORT}, {address("10.192.0.4"), PORT}};
+    const struct network_remote remotes[] = {
+        {backends[0].address, 2}, {backends[1].address, 2}, {backends[2].address, 2}};
+    const struct network_peer peer = {.id = 2, .underlay = {inet_addr("192.0.2.2")}};
+    const struct network_prefix networks[] = {{address("10.192.0.0"), NETIP_4_BITS + 20},
+                                              {address("10.192.16.0"), NETIP_4_BITS + 20}};
+    struct network_publish publish = {
+        .protocol = IPPROTO_TCP, .port = PORT, .backends = backends, .backends_n = 3};
+    struct network_state network = {.node_id = 1,
+                                    .underlay = {inet_addr(MEMBER)},
+                                    .pool = {address("10.192.0.0"), NETIP_4_BITS + 10},
+                                    .vxlan_port = 4789,
+                                    .vxlan_id = 7401,
+                                    .networks = networks,
+                                    .networks_n = 1,
+                                    .peers = &peer,
+                                    .peers_n = 1,
+                                    .remotes = remotes,
+                                    .remotes_n = 3,
+                                    .publishes = &publish,
+                                    .publishes_n = 1};
+    cleanup_netlink struct netlink *nl = NULL;
+    cleanup_netlink struct netlink *route = NULL;
+    struct err err;
+    bool connected;
+    reconnects = false;
+    if (unshare(CLONE_NEWNET) < 0)
+        skip();
+    struct network_memory *memory = network_memory_new();
+    const struct in6_addr own = address(MEMBER);
+    assert_int_equal(netlink_open(NETLINK_ROUTE, &route, &err), 0);
+    netdev_add_address(route, if_nametoindex("lo"), &own, RT_SCOPE_UNIVERSE);
+    assert_int_equal(netlink_flush(route, &err), 0);
+    assert_int_equal(netlink_open(NETLINK_NETFILTER, &nl, &err), 0);
+    for (int i = 0; i < 2; i++)
+        assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
+
+    /* The last backend has no connection. The one to nowhere shows whether anybody looks. */
+    publish.backends_n = 2;
+    assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
+    assert_true(add_connection(nl, CLIENT_PORT + 1, "10.192.0.7"));
+    network.remotes_n = 2;
+    network.networks_n = 2; /* nor does a table that we replace ourselves need a look */
+    assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
+    assert_false(add_connection(nl, CLIENT_PORT + 1, ALIVE));
+
+    assert_true(add_connection(nl, CLIENT_PORT, GONE));
+    publish.backends_n = 1;
+    assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
+    assert_false(add_connection(nl, CLIENT_PORT, ALIVE));
+    network.remotes_n = 1;
+    assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
+    assert_true(add_connection(nl, CLIENT_PORT, ALIVE));
+    network_memory_free(memory);
+}
+
 /* To a kernel without zones, the zone is one more key that cannot be set, like the state. */
 void real_set(struct nftnl_expr *expr, uint16_t type,
               uint32_t value) __asm__("__real_nftnl_expr_set_u32");
@@ -208,6 +272,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_connection_from_the_same_port_is_kept),
         cmocka_unit_test(connections_are_looked_at_when_something_goes),
+        cmocka_unit_test(a_container_that_goes_matters_only_if_it_had_connections_to_finish),
         cmocka_unit_test(a_kernel_without_zones_gets_the_other_rules),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
