@@ -48,6 +48,8 @@ void index_close(struct index *index)
 {
     if (!index)
         return;
+    for (size_t i = 0; i < QUERIES; i++)
+        sqlite3_finalize(index->queries[i]);
     sqlite3_close(index->db);
     pthread_mutex_destroy(&index->lock);
     pthread_mutex_destroy(&index->content.lock);
@@ -163,12 +165,12 @@ int index_name_find(struct index *index, const char *name, struct index_image *r
                     struct err *err)
 {
     LOCK_INDEX(index);
-    cleanup_stmt sqlite3_stmt *st = NULL;
-    int rv = index_prepare(
-        index, &st, err,
+    cleanup_query sqlite3_stmt *st = NULL;
+    int rv = index_query(
+        index, QUERY_NAME, &st, err,
         "SELECT n.name, " COLUMNS("n.created_ms") " FROM name n"
                                                   " JOIN manifest m USING(digest) WHERE n.name=?",
-        "s", name);
+        name);
     if (rv == 0)
         rv = index_step(index, st, err);
     if (rv == 0)
@@ -183,11 +185,11 @@ int index_manifest_find(struct index *index, const char *digest, struct index_im
                         struct err *err)
 {
     LOCK_INDEX(index);
-    cleanup_stmt sqlite3_stmt *st = NULL;
-    int rv = index_prepare(index, &st, err,
-                           "SELECT " MIN_NAME
-                           ", " COLUMNS("m.created_ms") " FROM manifest m WHERE m.digest=?",
-                           "s", digest);
+    cleanup_query sqlite3_stmt *st = NULL;
+    int rv = index_query(index, QUERY_MANIFEST, &st, err,
+                         "SELECT " MIN_NAME
+                         ", " COLUMNS("m.created_ms") " FROM manifest m WHERE m.digest=?",
+                         digest);
     if (rv == 0)
         rv = index_step(index, st, err);
     if (rv == 0)

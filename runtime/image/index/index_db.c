@@ -40,6 +40,18 @@ int index_prepare(struct index *index, sqlite3_stmt **ret_st, struct err *err, c
     return 0;
 }
 
+int index_query(struct index *index, enum index_query query, sqlite3_stmt **ret_st, struct err *err,
+                const char *sql, const char *text)
+{
+    sqlite3_stmt **st = &index->queries[query];
+    if (!*st &&
+        sqlite3_prepare_v3(index->db, sql, -1, SQLITE_PREPARE_PERSISTENT, st, NULL) != SQLITE_OK)
+        return index_fail(index, err);
+    sqlite3_bind_text(*st, 1, text, -1, SQLITE_TRANSIENT);
+    *ret_st = *st;
+    return 0;
+}
+
 int index_step(struct index *index, sqlite3_stmt *st, struct err *err)
 {
     int rc = sqlite3_step(st);
@@ -71,4 +83,9 @@ void index_unlock(struct index **index)
 void index_finalize(sqlite3_stmt **st)
 {
     sqlite3_finalize(*st);
+}
+
+void index_reset(sqlite3_stmt **st)
+{
+    sqlite3_reset(*st);
 }

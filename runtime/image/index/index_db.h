@@ -13,8 +13,19 @@
 
 struct err;
 
+/* The queries that each start of a container runs several times. They take longer to compile than
+ * to run. */
+enum index_query {
+    QUERY_NAME,
+    QUERY_MANIFEST,
+    QUERY_CONFIG,
+    QUERY_LAYERS,
+    QUERIES,
+};
+
 struct index {
     sqlite3 *db;
+    sqlite3_stmt *queries[QUERIES]; /* NULL until first used */
     char *path;
     pthread_mutex_t lock;
     struct index_content content;
@@ -41,6 +52,11 @@ int index_run(struct index *index, const char *sql, struct err *err);
 int index_prepare(struct index *index, sqlite3_stmt **ret_st, struct err *err, const char *sql,
                   const char *types, ...);
 
+/* Like index_prepare() with the one parameter @text, but compile @sql only at the first use of
+ * @query. The statement stays the index's: declare it with cleanup_query, after LOCK_INDEX(). */
+int index_query(struct index *index, enum index_query query, sqlite3_stmt **ret_st, struct err *err,
+                const char *sql, const char *text);
+
 /* 1: a row; 0: no more; negative: error. */
 int index_step(struct index *index, sqlite3_stmt *st, struct err *err);
 
@@ -53,13 +69,15 @@ const char *index_text(sqlite3_stmt *st, int i);
 /* For the attributes below. */
 void index_unlock(struct index **index);
 void index_finalize(sqlite3_stmt **st);
+void index_reset(sqlite3_stmt **st);
 
 /* Hold the index until the end of the scope. */
 #define LOCK_INDEX(index)                                                                          \
     check(pthread_mutex_lock(&(index)->lock) == 0);                                                \
     __attribute__((cleanup(index_unlock), unused)) struct index *locked_ = (index)
 
-#define cleanup_stmt __attribute__((cleanup(index_finalize)))
+#define cleanup_stmt  __attribute__((cleanup(index_finalize)))
+#define cleanup_query __attribute__((cleanup(index_reset)))
 
 /* Run a statement that gives no rows. */
 #define INDEX_RUN(index, err, sql, types, ...)                                                     \

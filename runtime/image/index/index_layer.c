@@ -147,9 +147,9 @@ int index_manifest_layers(struct index *index, const char *digest,
                           size_t *ret_n, struct err *err)
 {
     LOCK_INDEX(index);
-    cleanup_stmt sqlite3_stmt *st = NULL;
-    int rv =
-        index_prepare(index, &st, err, "SELECT config FROM manifest WHERE digest=?", "s", digest);
+    cleanup_query sqlite3_stmt *st = NULL;
+    int rv = index_query(index, QUERY_CONFIG, &st, err,
+                         "SELECT config FROM manifest WHERE digest=?", digest);
     if (rv == 0)
         rv = index_step(index, st, err);
     if (rv == 0)
@@ -160,12 +160,12 @@ int index_manifest_layers(struct index *index, const char *digest,
     if (!*index_text(st, 0))
         return err_set(err, ERR_NOTFOUND,
                        "%s is stored on this node, but is not an image that it can run", digest);
-    cleanup_stmt sqlite3_stmt *layers = NULL;
-    rv = index_prepare(index, &layers, err,
-                       "SELECT m.chain_id, l.number, l.tree, l.bytes, l.entries, l.damaged"
-                       " FROM manifest_layer m LEFT JOIN layer l USING(chain_id)"
-                       " WHERE m.digest=? ORDER BY m.position",
-                       "s", digest);
+    cleanup_query sqlite3_stmt *layers = NULL;
+    rv = index_query(index, QUERY_LAYERS, &layers, err,
+                     "SELECT m.chain_id, l.number, l.tree, l.bytes, l.entries, l.damaged"
+                     " FROM manifest_layer m LEFT JOIN layer l USING(chain_id)"
+                     " WHERE m.digest=? ORDER BY m.position",
+                     digest);
     if (rv == 0)
         rv = read_layers(index, layers, ret_layers, ret_n, err);
     if (rv == 0)
