@@ -352,8 +352,8 @@ static const struct command network_status = {
     .name = "status",
     .usage = "[--node NAME] [--json]",
     .summary = "show connectivity between nodes",
-    .details = "Show one row for each path from one node to another, measured by a ping every\n"
-               "second. A row shows whether container traffic uses direct routes or the tunnel;\n"
+    .details = "Show one row for each path from one node to another, as measured by pings.\n"
+               "A row shows whether container traffic uses direct routes or the tunnel;\n"
                "for both, the last reply and the loss over the last 32 pings; and the largest\n"
                "packet that passes through the tunnel. Client traffic to published ports always\n"
                "uses the tunnel. The last column shows which WireGuard encrypts the path, and\n"

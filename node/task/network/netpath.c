@@ -120,6 +120,21 @@ bool netpath_round(struct netpath *path, int64_t now_ms)
     return judge(path, now_ms);
 }
 
+bool netpath_is_steady(const struct netpath *path)
+{
+    const struct netpath_way *plain = &path->ways[NETPROBE_PLAIN];
+    return !path->is_down && path->ways[NETPROBE_TUNNEL].answered >= NETPATH_STEADY_AFTER &&
+           path->ways[NETPROBE_TUNNEL].lost == 0 && path->ways[NETPROBE_SIZE].lost == 0 &&
+           (path->plain ? plain->lost : plain->answered) == 0;
+}
+
+unsigned netpath_steady_every(size_t paths_n, bool cluster_has_tasks)
+{
+    const unsigned least = cluster_has_tasks ? 1 : NETPATH_UNUSED_EVERY;
+    const unsigned every = (unsigned)((paths_n + NETPATH_PER_ROUND - 1) / NETPATH_PER_ROUND);
+    return every > least ? every : least;
+}
+
 bool netpath_tunnel_due(struct netpath *path)
 {
     bool calm = path->plain && path->up;

@@ -9,7 +9,8 @@
  * tunnel as broken after NETPATH_DOWN_AFTER. When packets as large as they may be are lost while
  * small ones get through, smaller ones are tried until one is answered; the largest is tried again
  * now and then. While the plain route is taken and nothing is lost, the tunnel is asked only every
- * NETPATH_SPARE_EVERY rounds. Pure.
+ * NETPATH_SPARE_EVERY rounds. A steady path may be left out of some rounds altogether, and only
+ * those in which it is asked count for these rules. Pure.
  */
 #ifndef WHERRY_NODE_TASK_NETWORK_NETPATH_H
 #define WHERRY_NODE_TASK_NETWORK_NETPATH_H
@@ -17,6 +18,7 @@
 #include "runtime/net/netprobe.h"
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct node;
@@ -27,6 +29,9 @@ enum {
     NETPATH_PLAIN_UNTIL = 2,
     NETPATH_DOWN_AFTER = 3,
     NETPATH_SPARE_EVERY = 5,
+    NETPATH_STEADY_AFTER = 5, /* answers in a row through the tunnel */
+    NETPATH_PER_ROUND = 16,   /* steady paths that a node asks in one round, at most */
+    NETPATH_UNUSED_EVERY = 5, /* rounds between two pings while the cluster has no task */
     NETPATH_COPIES = 3,
     NETPATH_SIZE_LOST = 3,   /* of one size in a row: it is too large */
     NETPATH_SIZE_EVERY = 10, /* rounds between two large packets while they get through */
@@ -58,6 +63,7 @@ struct netpath {
     bool up;    /* the tunnel */
     bool plain; /* plain routes can be taken */
     bool ever_answered;
+    bool is_down;      /* by the cluster's state; the owner sets it */
     bool silent;       /* see netpath_judge_silence() */
     int64_t since_ms;  /* that this is so; 0: from the start */
     uint16_t full;     /* what a packet may have in the tunnel by our own link */
@@ -81,6 +87,13 @@ void netpath_forget_plain(struct netpath *path);
 /* A round begins: pings that were not answered are lost. True when something changed that routes
  * depend on. */
 bool netpath_round(struct netpath *path, int64_t now_ms);
+
+/* Return true if @path has worked for a while, and nothing about it is being decided. */
+bool netpath_is_steady(const struct netpath *path);
+
+/* Return how many rounds apart a node asks each of its steady paths, if it has @paths_n paths in
+ * all. This keeps a node's work the same in a cluster of any size. */
+unsigned netpath_steady_every(size_t paths_n, bool cluster_has_tasks);
 
 /* Is the tunnel to be asked in this round? */
 bool netpath_tunnel_due(struct netpath *path);

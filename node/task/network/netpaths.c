@@ -25,6 +25,8 @@ struct netpaths {
     struct netpath *list;
     size_t n;
     int64_t read_index; /* of the state that the list is from */
+    bool has_tasks;     /* the cluster, in that state */
+    unsigned round;
     uint32_t mtu;
     struct controller *controller;
     void (*on_change)(void *arg);
@@ -52,6 +54,7 @@ static void read_members(struct netpaths *paths)
     if (paths->read_index == store_index(paths->daemon->store))
         return;
     paths->read_index = store_index(paths->daemon->store);
+    paths->has_tasks = store_count(paths->daemon->store, TABLE_TASK) > 0;
     store_list(paths->daemon->store, TABLE_NODE, BY_NONE, 0, &rows, &rows_n);
     struct netpath *list = mem_alloc(rows_n, sizeof(*list));
     for (size_t i = 0; i < rows_n; i++) {
@@ -62,7 +65,7 @@ static void read_members(struct netpaths *paths)
             list[n] = *known;
         else
             netpath_init(&list[n], (uint32_t)rows[i].id);
-        n++;
+        list[n++].is_down = rows[i].status == NODE_DOWN;
     }
     record_free_list(&node_type, rows, rows_n);
     free(paths->list);
@@ -107,12 +110,13 @@ static void ask(struct netpaths *paths, struct netpath *path, enum netprobe_kind
 static void step(void *self)
 {
     struct netpaths *paths = self;
-    bool changed = false;
+    bool changed = false, new_loss = false;
     controller_tick(paths->controller, ROUND_MS);
     for (size_t i = 0; i < paths->n; i++) {
         const struct netpath before = paths->list[i];
         changed |= netpath_round(&paths->list[i], clock_wall_ms());
         changed |= before.up != paths->list[i].up;
+        new_loss |= netpath_is_steady(&before) && !netpath_is_steady(&paths->list[i]);
         if (before.ways[NETPROBE_TUNNEL].lost == 0 && paths->list[i].ways[NETPROBE_TUNNEL].lost > 0)
             mesh_check(paths->daemon->mesh);
         changed |= netpath_judge_silence(&paths->list[i],
@@ -120,6 +124,9 @@ static void step(void *self)
         tell(paths, &before, &paths->list[i]);
     }
     read_members(paths);
+    /* After a loss all are asked, because it may be our own link that has failed. */
+    const unsigned every = new_loss ? 1 : netpath_steady_every(paths->n, paths->has_tasks);
+    paths->round++;
     for (size_t i = 0; i < paths->n; i++) {
         struct netpath *path = &paths->list[i];
         const struct mesh_view view = mesh_view(paths->daemon->mesh, path->peer);
@@ -127,6 +134,9 @@ static void step(void *self)
                                               : (uint16_t)paths->mtu);
         if (view.encrypted)
             netpath_forget_plain(path);
+        if ((paths->round + i) % every != 0 && netpath_is_steady(path) &&
+            bus_is_connected(paths->daemon->bus, path->peer))
+            continue;
         if (netpath_tunnel_due(path))
             ask(paths, path, NETPROBE_TUNNEL, 0);
         if (!view.encrypted)

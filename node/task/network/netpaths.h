@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * netpaths - this member's ways to all others, pinged every second.
+ * netpaths - this member's ways to all others, pinged in rounds of a second.
  *
  * Says of each whether plain routes can be taken and how large a packet may be (netpath.h), and
  * what is to be seen of it. Witnesses are not asked: they have no tunnel. Loop thread.

@@ -36,6 +36,7 @@ enum {
     HEARD_MS = 100, /* after a change by others: they come in numbers */
     TASKS_PER_PERIOD = 25,
     PERIODS_MAX = 12,
+    PERIODS_UNUSED = 3,
 };
 
 /* What the kernel tells of others' changes. */
@@ -157,11 +158,12 @@ static void watch_fast_path(struct netsync *n)
 }
 
 /* A routine pass, and the ingress sync that follows it, cost as much as the cluster is large. They
- * only back up the kernel's notifications, so a large cluster has them less often. Nothing else
- * notices that a held port is free again. */
+ * only back up the kernel's notifications, so a large cluster has them less often, and so does one
+ * without tasks. Nothing else notices that a held port is free again. */
 static int64_t routine_ms(const struct net_job *job)
 {
-    size_t periods = (job->net.state.endpoints_n + job->net.state.remotes_n) / TASKS_PER_PERIOD;
+    const size_t tasks = job->net.state.endpoints_n + job->net.state.remotes_n;
+    const size_t periods = tasks == 0 && job->routine ? PERIODS_UNUSED : tasks / TASKS_PER_PERIOD;
     if (periods == 0 || job->net.held[0] || job->net.conflict[0])
         return NETSYNC_MEND_MS;
     return NETSYNC_MEND_MS * (int64_t)(periods < PERIODS_MAX ? periods : PERIODS_MAX);

@@ -258,6 +258,41 @@ static void on_a_slow_link_a_late_answer_counts(void **state)
     assert_int_equal((int)path.ways[NETPROBE_TUNNEL].rtt_ms, 1200);
 }
 
+static void a_path_is_steady_only_while_nothing_is_being_decided(void **state)
+{
+    (void)state;
+    struct world world = {.tunnel = true, .mtu = 1450};
+    struct netpath path;
+    begin(&path);
+    run_for(&path, &world, NETPATH_STEADY_AFTER - 1);
+    assert_false(netpath_is_steady(&path));
+    run(&path, &world);
+    assert_true(netpath_is_steady(&path)); /* although plain routes never work */
+    world.plain = true;
+    run(&path, &world);
+    assert_false(netpath_is_steady(&path));
+    run_for(&path, &world, NETPATH_PLAIN_AFTER);
+    assert_true(netpath_is_steady(&path));
+    path.is_down = true;
+    assert_false(netpath_is_steady(&path));
+    path.is_down = false;
+
+    /* One ping is lost, and the next round sends none. */
+    run(&path, &(struct world){.mtu = 1450});
+    netpath_round(&path, 1);
+    assert_false(netpath_is_steady(&path));
+}
+
+static void a_node_asks_a_limited_number_of_steady_paths_in_a_round(void **state)
+{
+    (void)state;
+    assert_int_equal(netpath_steady_every(0, true), 1);
+    assert_int_equal(netpath_steady_every(NETPATH_PER_ROUND, true), 1);
+    assert_int_equal(netpath_steady_every(2, false), NETPATH_UNUSED_EVERY);
+    for (size_t n = 1; n < 1000; n++)
+        assert_true(n <= (size_t)NETPATH_PER_ROUND * netpath_steady_every(n, n % 2));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -272,6 +307,8 @@ int main(void)
         cmocka_unit_test(a_late_answer_counts_no_more),
         cmocka_unit_test(a_lossy_link_is_not_a_broken_one),
         cmocka_unit_test(on_a_slow_link_a_late_answer_counts),
+        cmocka_unit_test(a_path_is_steady_only_while_nothing_is_being_decided),
+        cmocka_unit_test(a_node_asks_a_limited_number_of_steady_paths_in_a_round),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -121,7 +121,7 @@ static void a_burst_of_changes_of_services_shares_a_later_job(void **state)
 static void an_idle_member_reads_the_state_once(void **state)
 {
     for (int i = 0; i < 3; i++) {
-        assert_int_equal(due_in(), NETSYNC_MEND_MS);
+        assert_int_equal(due_in(), NETSYNC_MEND_MS * (i == 0 ? 1 : PERIODS_UNUSED));
         run_next_job();
     }
     assert_int_equal(reads, 1);
