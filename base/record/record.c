@@ -87,6 +87,18 @@ static inline bool is_empty(const void *record, const struct field *f)
 /* --- msgpack out --------------------------------------------------------------------------- */
 
 /* Pieces are a few bytes, and there is mostly room. record_encode() ends the buffer. */
+/* glibc copies large blocks with "rep movsb". On AMD's processors that takes ten times as long if
+ * the target is a few bytes further into its page than the source, as it is for a large buffer that
+ * is copied behind a header into another. Small blocks are copied in another way. */
+static void copy_in_blocks(char *to, const char *from, size_t len)
+{
+    enum {
+        BLOCK_BYTES = 2048,
+    };
+    for (size_t at = 0; at < len; at += BLOCK_BYTES)
+        memmove(to + at, from + at, len - at < BLOCK_BYTES ? len - at : BLOCK_BYTES);
+}
+
 static inline int write_buf(void *data, const char *p, size_t len)
 {
     struct buf *out = data;
@@ -94,8 +106,8 @@ static inline int write_buf(void *data, const char *p, size_t len)
         buf_reserve(out, len);
     if (len == 1)
         out->data[out->len] = *p;
-    else if (len > 0)
-        memcpy(out->data + out->len, p, len);
+    else
+        copy_in_blocks(out->data + out->len, p, len);
     out->len += len;
     return 0;
 }

@@ -8,6 +8,7 @@
 #include "cli/text/terminal.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -20,6 +21,8 @@ enum {
     ANSWER_MS = 20000, /* above the wait */
     PAUSE_MS = 200,
     INPUT_BYTES = SESSION_INPUT_MAX,
+    BULK_BYTES = 128 << 10,
+    PIPE_BYTES = 512 << 10,
     CTRL_P = 0x10,
     CTRL_Q = 0x11,
 };
@@ -75,7 +78,20 @@ struct frames {
     unsigned char header[4];
     size_t have;
     size_t left;
+    bool is_bulk;
 };
+
+/* If the output is a pipe that holds a whole piece, its reader works while we fetch the next. */
+static void widen_output(struct frames *f, size_t len)
+{
+    if (f->is_bulk || len < BULK_BYTES)
+        return;
+    f->is_bulk = true;
+#ifdef F_SETPIPE_SZ
+    if (fcntl(STDOUT_FILENO, F_GETPIPE_SZ) < PIPE_BYTES)
+        fcntl(STDOUT_FILENO, F_SETPIPE_SZ, PIPE_BYTES);
+#endif
+}
 
 /* Frames are small, so those of one stream are joined in place, and written at once. */
 static int write_frames(struct frames *f, unsigned char *data, size_t len)
@@ -83,6 +99,7 @@ static int write_frames(struct frames *f, unsigned char *data, size_t len)
     unsigned char *const start = data;
     size_t joined = 0;
     int fd = STDOUT_FILENO;
+    widen_output(f, len);
     while (len > 0) {
         if (f->left == 0) {
             f->header[f->have++] = *data++;

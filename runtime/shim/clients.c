@@ -148,8 +148,7 @@ static void on_hello(struct shim *shim, struct shim_client *c, const struct shim
                                              : m->offset;
     if (shim->exec)
         shim_ring_forget(&shim->ring, c->place);
-    char nothing;
-    shim_ring_read(&shim->ring, &c->place, &nothing, 0);
+    shim_ring_peek(&shim->ring, &c->place, 0, (struct iovec[2]){{0}}); /* moves it into the ring */
 }
 
 static bool on_input(struct shim *shim, struct shim_client *c, const struct shim_message *m)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Bulk data out of and into a container, on its own node and through another one. The baselines run back to back with it:
-# a pipe, socat over TLS between the same two hosts, and 'docker exec' where dockerd is installed.
+# a pipe, a chain of pipes, socat over TLS between the same two hosts, and 'docker exec' where dockerd is installed.
 #
 #   BENCH_ROUNDS=5 TRANSFER_MB=300 tests/bench/transfer.sh
 # shellcheck disable=SC2317 # the transfers are called by name
@@ -56,6 +56,8 @@ fi
 # Each prints what it has read. Busybox's cat would use sendfile(), which no database's dump does.
 reader=(dd if=/data/file bs=65536 status=none)
 pipe() { dd if="$file" bs=65536 status=none; }
+relay() { dd bs=262144 status=none; }
+relays() { pipe | relay | relay | relay; } # as many processes as pass on the output of exec
 tls() { in_host 2 socat -u "OPENSSL:$PREFIX.1:4433,verify=0" -; }
 docker_exec() { engine 3 exec box "${reader[@]}"; }
 exec_near() { w 1 exec app.box.1 "${reader[@]}"; }
@@ -84,7 +86,7 @@ compare() { # compare TRANSFER BASELINE
     measure "$2" && base=$measured && measure "$1"
     sample "$1_$2_ratio" "$(awk "BEGIN {print $measured / $base}")"
 }
-pairs=(exec_near/pipe exec_far/tls ${has_docker:+exec_near/docker_exec} input_near/pipe {input,cp,export,forward,logs}_far/tls)
+pairs=(exec_near/pipe relays/pipe exec_far/tls ${has_docker:+exec_near/docker_exec} input_near/pipe {input,cp,export,forward,logs}_far/tls)
 for round in $(seq "$rounds"); do
     say "round $round of $rounds"
     for pair in ${TRANSFERS:-${pairs[@]}}; do
@@ -95,6 +97,7 @@ done
 rows() {
     cat <<'ROWS'
 pipe|a pipe|MB/s|||
+relays|a pipe through three more processes|MB/s||pipe|a pipe
 tls|socat over TLS|MB/s|||
 docker_exec|out of 'docker exec'|MB/s||pipe|a pipe
 exec_near|out of exec, on its node|MB/s|> 0.6 x|pipe|a pipe
