@@ -268,11 +268,9 @@ static bool finishes_first(const struct view *view, const struct service *s,
     return finishes;
 }
 
-#define MOVE_VOLUME_FIRST "To keep it running, first run 'wherry volume move VOLUME NODE'.\n"
-
 /* Say what becomes of the task of @u, if that is on @node. */
 static void explain(const struct view *view, const struct node *node, const struct unplaced *u,
-                    struct buf *out)
+                    bool live, struct buf *out)
 {
     const struct service *s = service_of(view, u->service_id);
     const struct task *task = task_in_slot(view, u, node->id);
@@ -286,8 +284,12 @@ static void explain(const struct view *view, const struct node *node, const stru
         buf_printf(out, "%s would stop and cannot be rescheduled: ", name);
     unplaced_explain(u, out);
     buf_puts(out, ".\n");
-    if (node->status == NODE_UP && u->refused[REFUSED_VOLUME] > 0)
-        buf_puts(out, MOVE_VOLUME_FIRST);
+    if (node->status != NODE_UP || u->refused[REFUSED_VOLUME] == 0)
+        return;
+    buf_puts(out, "To keep it running, first run 'wherry volume move VOLUME NODE'.\n");
+    if (live)
+        buf_puts(out,
+                 "To keep its memory too, run 'wherry service move --live TASK NODE' instead.\n");
 }
 
 /* Copy the host paths of @view, without the homes that @node loses because it has nothing there. */
@@ -381,7 +383,7 @@ static void say_stranded_slots(const struct view *view, const struct node *node,
     data_index_free(index);
 }
 
-void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out)
+void impact_of_drain(struct daemon *d, const struct node *node, bool live, struct buf *out)
 {
     struct view view;
     struct plan plan = {0};
@@ -413,7 +415,7 @@ void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out)
     scheduler_plan(&then, &plan);
     for (size_t i = 0; i < plan.unplaced_n; i++)
         if (!follows_host(&view, &plan, &plan.unplaced[i]))
-            explain(&view, node, &plan.unplaced[i], out);
+            explain(&view, node, &plan.unplaced[i], live, out);
     if (node->status != NODE_UP)
         say_stranded_slots(&view, node, out);
     say_solos(d, node, false, "will not be moved, and keeps running on", out);
@@ -427,9 +429,6 @@ void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out)
 void impact_of_live_drain(struct daemon *d, const struct node *node, struct buf *out)
 {
     struct view view;
-    if (strstr(str_or_empty(out->data), MOVE_VOLUME_FIRST))
-        buf_puts(out,
-                 "To keep its memory too, run 'wherry service move --live TASK NODE' instead.\n");
     view_read(d->store, daemon_now_ms(d), &view);
     for (const struct task *t = view.tasks; t < view.tasks + view.tasks_n; t++) {
         const struct service *s = service_of(&view, t->service_id);

@@ -8,6 +8,8 @@
 #ifndef WHERRY_NODE_PLAN_IMPACT_H
 #define WHERRY_NODE_PLAN_IMPACT_H
 
+#include <stdbool.h>
+
 struct buf;
 struct daemon;
 struct node;
@@ -22,8 +24,9 @@ void impact_of_loss(struct daemon *d, const struct node *node, struct buf *out);
 void impact_on_copies(struct store *store, const struct volume *volume, const struct node *node,
                       struct buf *out);
 
-/* When @node is drained: tasks that have nowhere else to go, or whose data cannot follow them. */
-void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out);
+/* When @node is drained: tasks that have nowhere else to go, or whose data cannot follow them. With
+ * @live, the advice names the live move too. */
+void impact_of_drain(struct daemon *d, const struct node *node, bool live, struct buf *out);
 
 /* Append a line to @out for each task that a live drain of @node would restart without its memory.
  */

@@ -239,7 +239,7 @@ void api_node_set(struct api_call *c, const void *request)
     change.node.availability = (enum availability)value;
     change.node.drain_is_live = r->live;
     if (!r->yes && change.node.availability == AVAILABLE_DRAIN)
-        impact_of_drain(c->daemon, &node, &warning);
+        impact_of_drain(c->daemon, &node, r->live, &warning);
     if (!r->yes && r->live)
         impact_of_live_drain(c->daemon, &node, &warning);
     record_release(&node_type, &node);
