@@ -107,7 +107,7 @@ bench-compile: deps
 	tests/bench/compile.sh
 
 # NOMAD=PATH names the binary, as for bench-nomad.
-.PHONY: bench-goals bench-transfer bench-scale
+.PHONY: bench-goals bench-transfer bench-scale bench-tenfold
 bench-goals: deps-test
 	$(call install,iperf3 wrk socat docker.io containerd iptables)
 	$(MAKE) all $(O)/tests/bench/probe
@@ -117,6 +117,10 @@ bench-scale: deps
 	$(MAKE) all $(O)/tests/bench/scale_bench
 	BENCH_MEMBERS=100 BENCH_SECONDS=20 tests/bench/members.sh
 	$(O)/tests/bench/scale_bench
+
+bench-tenfold: deps-test
+	$(MAKE) all
+	tests/bench/tenfold.sh
 
 bench-transfer: deps-test
 	$(MAKE) all

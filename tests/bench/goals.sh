@@ -13,7 +13,7 @@ cd "$top/tests/bench" && mkdir -p "$out" || exit 2
 run() {
     case $1 in
     network | transfer | ingress) BENCH_ROUNDS=${BENCH_ROUNDS:-3} BENCH_SECONDS=2 "./$1.sh" ;;
-    nomad) ! command -v "${NOMAD:-nomad}" || BENCH_ROUNDS=${BENCH_ROUNDS:-3} BENCH_SECONDS=30 ./nomad.sh ;;
+    nomad) ! command -v "${NOMAD:-nomad}" || ./nomad.sh ;;
     swarm) [ ! -x /usr/sbin/dockerd ] || BENCH_SECONDS=30 ./swarm.sh idle ;;
     sleep) BENCH_SECONDS=10 ./sleep_density.sh ;;
     stalls) BENCH_ROUNDS=${BENCH_ROUNDS:-7} ./bench.sh --stalls ;;

@@ -52,7 +52,7 @@ limits=(net.ipv4.neigh.default.gc_thresh{2,3})
 mapfile -t old_limits < <(sysctl "${limits[@]}" | tr -d ' ')
 begin bench-members 0
 trap 'lab_down; sysctl -qw "${old_limits[@]}"' EXIT
-[ "$members" -le 20 ] || sysctl -qw "${limits[@]/%/=$((4 * members * members))}"
+[ "${old_limits[0]#*=}" -ge $((4 * members * members)) ] || sysctl -qw "${limits[@]/%/=$((4 * members * members))}"
 samples_begin members
 for n in $(seq "$members"); do host_up "$n"; done
 say "$members daemons run"

@@ -8,7 +8,7 @@
 # In Nomad's favor, its tasks are plain processes (raw_exec) without an image, namespaces, a network or logs, and its
 # updates watch nothing. Wherry's are containers. Both are polled the same way, with one client process and jq.
 # shellcheck disable=SC2317 # functions are called as ${system}_NAME
-: "${BENCH_ROUNDS:=2}" "${BENCH_SECONDS:=20}"
+: "${BENCH_ROUNDS:=3}" "${BENCH_SECONDS:=30}"
 # shellcheck source=tests/bench/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=deploy/demo/hosts.sh
@@ -158,7 +158,11 @@ all_run() { [ "$("${system}_running" "$@")" -ge "$replicas" ]; }
 
 # timed KEY START COMMAND...: samples the time until COMMAND succeeds. A timeout is no sample.
 timed() {
-    wait_for 120 "$1" "${@:3}" || fail "no result for '$1'"
+    local end=$((SECONDS + 120))
+    until "${@:3}" >/dev/null 2>&1; do # wait_for would soon ask only five times a second
+        [ $SECONDS -lt $end ] || fail "no result for '$1'"
+        sleep 0.05
+    done
     sample "$1" "$(since_ms "$2")"
 }
 

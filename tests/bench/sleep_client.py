@@ -10,7 +10,7 @@
     evict DIRECTORY                         drop its files from the page cache
     cached DIRECTORY                        the KiB of its files that are in the page cache
 
-visit and crowd print a line for each request: its time or "failed", and the seconds since the site's last visit.
+visit and crowd print a line for each request: its time or "failed", the seconds since the site's last visit, and its name.
 """
 import asyncio
 import ctypes
@@ -101,7 +101,7 @@ async def visit_at(due, site, node, tls, rested):
     except (OSError, asyncio.TimeoutError) as error:
         answer = repr(error).encode()
     if is_page(answer):
-        print(f"{(time.monotonic() - due) * 1000:.2f} {rested:.1f}")
+        print(f"{(time.monotonic() - due) * 1000:.2f} {rested:.1f} {site}")
     else:
         print(f"failed {rested:.1f}")
         print(f"{site} through {node}: {answer[:80]}", file=sys.stderr)

@@ -69,10 +69,12 @@ deploy_all() {
 all_asleep() { [ $(($(frozen_tasks 1) + $(frozen_tasks 2) + $(frozen_tasks 3))) = "$sites" ] || { sleep 1; false; }; }
 until_asleep() { wait_for $((after + 120)) "all sites to sleep" all_asleep && until_still 1 && until_still 2 && until_still 3; }
 
-# take KEY: sample the client's lines. Those of sites that had rested long enough to sleep count twice.
+# take KEY: sample the client's lines. Those of sites that had rested long enough to sleep also count
+# for their app, as a site's first visit or a later one.
 take() {
-    awk -v key="$1" -v rest=$((after + 2)) '$1 == "failed" {failed++; next}
-        {print key, $1} $2 > rest {print key "_asleep", $1} END {print key "_failed", failed + 0}' >>"$samples"
+    awk -v key="$1" -v rest=$((after + 2)) -v apps=${#apps[@]} '$1 == "failed" {failed++; next}
+        {print key, $1} $2 > rest {print key "_asleep", $1; print key ($2 > 1e5 ? "_first" : "_later") substr($3, 5) % apps, $1}
+        END {print key "_failed", failed + 0}' >>"$samples"
     sample "$1_p99" "$(percentile "$1" 99)"
 }
 
@@ -110,6 +112,10 @@ rows() {
     cat <<ROWS
 visit|a random visit to $sites sites|ms|||
 visit_asleep|those that found the site asleep|ms|||
+$(for i in "${!apps[@]}"; do
+        echo "visit_first$i|${apps[i]}, the first visit to a site|ms|||"
+        echo "visit_later$i|${apps[i]}, a later one|ms|||"
+    done)
 visit_p99|a random visit, p99|ms|< 500 ms||
 visit_failed|failed visits|requests|0||
 crowd|all sites at once|ms|||
