@@ -45,10 +45,14 @@ struct peer *peer_find(const struct bus *bus, int64_t id)
 
 struct peer *peer_find_key(const struct bus *bus, const struct conn *conn)
 {
-    for (struct peer *p = bus->peers; p; p = p->next)
-        if (conn_has_key(conn, &p->public_key))
-            return p;
-    return NULL;
+    struct bytes key = {0}; /* encoding it costs far more than comparing it */
+    if (tls_peer_key(conn->tls, &key) < 0)
+        return NULL;
+    struct peer *p = bus->peers;
+    while (p && (p->public_key.len != key.len || memcmp(p->public_key.data, key.data, key.len) != 0))
+        p = p->next;
+    bytes_set(&key, NULL, 0);
+    return p;
 }
 
 bool peer_may_warn(struct peer *p, const struct bus *bus)

@@ -18,7 +18,8 @@
 
 enum {
     TICK_MS = 1000,
-    ASK_MS = 10000,
+    ASK_MS = 10000,        /* between two questions to each node, */
+    OTHERS_PER_ASK = 16,   /* … for each so many of them: a node notices its own jumps at once */
     JUMP_MS = 1000,        /* our clock moved by so much against the time since boot: ask at once */
     ROUND_TRIP_MS = 2000,  /* an answer that took longer says nothing */
     COMPARED_MS = 10000,   /* without an answer for so long nobody is there */
@@ -218,7 +219,7 @@ static void step(void *self)
         c->stepped |= llabs(jump) > CLOCK_FAR_MS;
     }
     if (now >= c->ask_ms) {
-        c->ask_ms = now + ASK_MS;
+        c->ask_ms = now + ASK_MS * (int64_t)(1 + c->others_n / OTHERS_PER_ASK);
         for (size_t i = 0; i < c->others_n; i++)
             ask(c, c->others[i].id);
     }
