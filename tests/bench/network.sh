@@ -140,6 +140,27 @@ for round in $(seq "$rounds"); do
     convergence
 done
 
+# What limits short connections: the same with our table emptied of all but connection tracking, and without it.
+without_rules() {
+    local n
+    filter && wait_for 30 "the tunnel" plain_is false || exit 1
+    for n in 1 2; do
+        kill -STOP "$(daemon_pid $n)" # it would put the rules back
+        in_host $n nft 'flush table inet wherry; add rule inet wherry forward ct state established accept'
+    done
+    for _ in $(seq "$rounds"); do
+        compare connections tracked_new "$client" "http://$far_ip/" swarm_new "$swarm_client" "http://$swarm_far_ip/"
+    done
+    for n in 1 2; do in_host $n nft delete table inet wherry; done
+    for _ in $(seq "$rounds"); do
+        compare connections untracked_new "$client" "http://$far_ip/" swarm_new "$swarm_client" "http://$swarm_far_ip/"
+    done
+    for n in 1 2; do kill -CONT "$(daemon_pid $n)"; done
+    unfilter
+    wait_for 30 "both nodes" members_up 1 2 && wait_for 30 "plain routes" plain_is true || exit 1
+}
+[ -z "$swarm" ] || without_rules
+
 rows() {
     cat <<'ROWS'
 link_tcp|bare link between two hosts|Mbit/s|||
@@ -175,6 +196,8 @@ near_http|one host, requests: Wherry / Swarm|1
 tunnel_tcp|tunnel, bytes: Wherry / Swarm|1
 tunnel_http|tunnel, requests: Wherry / Swarm|1
 tunnel_new|tunnel, a connection for each request: Wherry / Swarm|
+tracked_new|the same with connection tracking, but no rules|
+untracked_new|the same with neither|
 plain_tcp|plain routes, bytes: Wherry / no rules|0.97
 plain_http|plain routes, requests: Wherry / no rules|0.97
 service_http|plain routes, requests: service's address / task's|0.95
