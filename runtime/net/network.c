@@ -348,20 +348,21 @@ static int look_at_foreign(struct apply *apply, struct err *err)
     return 0;
 }
 
-/* Connections of backends that are gone can only be there when something was taken away. To look
+/* Connections can lead the wrong way only after certain changes. To look
  * costs more than all else here: the kernel walks its whole table, however empty. */
 static int prune_connections(struct apply *apply, struct err *err)
 {
     struct network_memory *memory = apply->memory;
-    bool gone = conntrack_ways_update(&memory->ways, &apply->plan);
-    bool finishing = true;
-    gone |= apply->lost && !memory->none_finishing;
-    if (!gone && !memory->last.replaced && !memory->unpruned)
-        return 0;
-    int rc = conntrack_prune(apply->filter, &apply->plan, &finishing, err);
-    memory->none_finishing = !finishing;
-    if (rc >= 0 && (memory->last.replaced || memory->unpruned))
-        rc = conntrack_prune_dns(apply->filter, err);
+    const struct conntrack_change change = conntrack_ways_update(&memory->ways, &apply->plan);
+    const bool unknown = memory->last.replaced || memory->unpruned;
+    int rc = 0;
+    if (unknown || change.gone || (apply->lost && !memory->none_finishing)) {
+        bool finishing = true;
+        rc = conntrack_prune(apply->filter, &apply->plan, &finishing, err);
+        memory->none_finishing = !finishing;
+    }
+    if (rc >= 0 && (unknown || change.new_udp))
+        rc = conntrack_prune_untranslated(apply->filter, &apply->plan, &apply->addresses, err);
     memory->unpruned = rc < 0;
     return rc < 0 ? err_wrap(err, "close connections to removed backends") : 0;
 }

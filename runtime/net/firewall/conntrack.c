@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "runtime/net/firewall/ruleset_match.h"
+#include "runtime/net/netdev.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netplan.h"
 
@@ -42,7 +43,8 @@ struct conntrack_way {
 };
 
 struct prune {
-    const struct netplan *plan; /* NULL: for conntrack_prune_dns() */
+    const struct netplan *plan;
+    const struct netaddresses *own; /* only for conntrack_prune_untranslated() */
     struct stale *list;
     size_t n;
     bool finishing; /* a connection was kept only so that it can finish */
@@ -93,15 +95,23 @@ static struct conntrack_ways ways_of(const struct netplan *plan)
     return ways;
 }
 
-bool conntrack_ways_update(struct conntrack_ways *ways, const struct netplan *plan)
+static bool has_way(const struct conntrack_ways *ways, const struct conntrack_way *way)
+{
+    return ways->n > 0 && bsearch(way, ways->list, ways->n, sizeof(*way), compare_ways);
+}
+
+struct conntrack_change conntrack_ways_update(struct conntrack_ways *ways,
+                                              const struct netplan *plan)
 {
     struct conntrack_ways now = ways_of(plan);
-    bool gone = false;
-    for (size_t i = 0; i < ways->n && !gone; i++)
-        gone = !bsearch(&ways->list[i], now.list, now.n, sizeof(*now.list), compare_ways);
+    struct conntrack_change change = {0};
+    for (size_t i = 0; i < ways->n && !change.gone; i++)
+        change.gone = !has_way(&now, &ways->list[i]);
+    for (size_t i = 0; i < now.n && !change.new_udp; i++)
+        change.new_udp = now.list[i].protocol == IPPROTO_UDP && !has_way(ways, &now.list[i]);
     free(ways->list);
     *ways = now;
-    return gone;
+    return change;
 }
 
 static bool read_port(const struct nlattr *attr, uint16_t *out)
@@ -156,13 +166,34 @@ static bool is_current(const struct netplan *plan, const struct tuple *original,
     return false;
 }
 
+static bool is_own(const struct netaddresses *own, const struct in6_addr *address)
+{
+    for (size_t i = 0; i < own->n; i++)
+        if (netip_equal(&own->list[i].address, address))
+            return true;
+    return false;
+}
+
+/* True when a new connection like this one would be translated, and this one is not. */
+static bool is_untranslated(const struct prune *prune, uint32_t status,
+                            const struct tuple *original, const struct tuple *reply)
+{
+    const struct in6_addr gateway = netip_from4(netname_gateway());
+    if (netip_equal(&reply->source, &gateway))
+        return reply->source_port == PORT_DNS;
+    if (status & IPS_DST_NAT || original->protocol != IPPROTO_UDP)
+        return false;
+    const struct network_publish *publish = netplan_find_publish(
+        prune->plan, IPPROTO_UDP, &original->destination, original->destination_port);
+    return publish && publish->backends_n > 0 && is_own(prune->own, &original->destination);
+}
+
 static bool is_stale(struct prune *prune, uint32_t status, const struct tuple *original,
                      const struct tuple *reply)
 {
     const struct netplan *plan = prune->plan;
-    const struct in6_addr gateway = netip_from4(netname_gateway());
-    if (!plan)
-        return netip_equal(&reply->source, &gateway) && reply->source_port == PORT_DNS;
+    if (prune->own)
+        return is_untranslated(prune, status, original, reply);
     if (!(status & IPS_DST_NAT) || !netplan_is_ours(plan, &reply->source) ||
         is_current(plan, original, reply))
         return false;
@@ -197,20 +228,18 @@ static void on_entry(const struct nlmsghdr *msg, void *arg)
     prune->list[prune->n++] = stale;
 }
 
-static int delete_stale(struct netlink *nl, const struct netplan *plan, bool *ret_finishing,
-                        struct err *err)
+static int delete_stale(struct netlink *nl, struct prune *prune, struct err *err)
 {
     struct nfgenmsg info = {.nfgen_family = AF_UNSPEC, .version = NFNETLINK_V0};
     struct nlmsghdr *msg =
         netlink_dump(nl, NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_GET, &info, sizeof(info));
-    if (plan) { /* newer kernels give only these */
+    if (!prune->own) { /* newer kernels give only these */
         mnl_attr_put_u32(msg, CTA_STATUS, htonl(IPS_DST_NAT));
         mnl_attr_put_u32(msg, CTA_STATUS_MASK, htonl(IPS_DST_NAT));
     }
-    struct prune prune = {.plan = plan};
-    int rc = netlink_dump_run(nl, on_entry, &prune, err);
-    for (size_t i = 0; rc == 0 && i < prune.n; i++) {
-        const struct stale *stale = &prune.list[i];
+    int rc = netlink_dump_run(nl, on_entry, prune, err);
+    for (size_t i = 0; rc == 0 && i < prune->n; i++) {
+        const struct stale *stale = &prune->list[i];
         info.nfgen_family = stale->family;
         msg = netlink_request(nl, NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE, 0, &info,
                               sizeof(info), "delete conntrack entry");
@@ -221,19 +250,22 @@ static int delete_stale(struct netlink *nl, const struct netplan *plan, bool *re
     }
     if (rc == 0)
         rc = netlink_flush(nl, err);
-    free(prune.list);
-    if (rc == 0)
-        *ret_finishing = prune.finishing;
-    return rc < 0 ? rc : (int)prune.n;
+    free(prune->list);
+    return rc < 0 ? rc : (int)prune->n;
 }
 
 int conntrack_prune(struct netlink *nl, const struct netplan *plan, bool *ret_finishing,
                     struct err *err)
 {
-    return delete_stale(nl, plan, ret_finishing, err);
+    struct prune prune = {.plan = plan};
+    int rc = delete_stale(nl, &prune, err);
+    if (rc >= 0)
+        *ret_finishing = prune.finishing;
+    return rc;
 }
 
-int conntrack_prune_dns(struct netlink *nl, struct err *err)
+int conntrack_prune_untranslated(struct netlink *nl, const struct netplan *plan,
+                                 const struct netaddresses *own, struct err *err)
 {
-    return delete_stale(nl, NULL, &(bool){false}, err);
+    return delete_stale(nl, &(struct prune){.plan = plan, .own = own}, err);
 }

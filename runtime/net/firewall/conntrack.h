@@ -15,6 +15,7 @@
 #include <stddef.h>
 
 struct err;
+struct netaddresses;
 struct netlink;
 struct netplan;
 
@@ -24,9 +25,15 @@ struct conntrack_ways {
     size_t n;
 };
 
-/* Make @ways those of @plan. True when one of the former ways is gone, so that connections may have
- * to be forgotten. */
-bool conntrack_ways_update(struct conntrack_ways *ways, const struct netplan *plan);
+/* How the ways have changed. */
+struct conntrack_change {
+    bool gone;    /* one is gone, so conntrack_prune() may find something */
+    bool new_udp; /* a UDP port has a new one, so conntrack_prune_untranslated() may */
+};
+
+/* Make @ways those of @plan, and return how they have changed. */
+struct conntrack_change conntrack_ways_update(struct conntrack_ways *ways,
+                                              const struct netplan *plan);
 
 /* Delete the entries whose destination was translated into the cluster's ranges by a port or a
  * service address that does not have that backend in @plan; those of TCP only when no container has
@@ -37,9 +44,10 @@ bool conntrack_ways_update(struct conntrack_ways *ways, const struct netplan *pl
 int conntrack_prune(struct netlink *nl, const struct netplan *plan, bool *ret_finishing,
                     struct err *err);
 
-/* Delete the entries that lead to port 53 of the gateway itself. They are from before the redirect
- * to NETWORK_DNS_PORT, and a resolver that keeps its socket would keep them alive. Returns as
- * conntrack_prune(). */
-int conntrack_prune_dns(struct netlink *nl, struct err *err);
+/* Delete the entries that are older than the rule which would translate them: those to port 53 of
+ * the gateway, and those to a published UDP port at one of the node's @own addresses. A client that
+ * keeps its socket would keep them alive for ever. Returns how many, or an error. */
+int conntrack_prune_untranslated(struct netlink *nl, const struct netplan *plan,
+                                 const struct netaddresses *own, struct err *err);
 
 #endif

@@ -16,6 +16,7 @@
 #include <linux/netfilter/nfnetlink_conntrack.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
+#include <poll.h>
 #include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -229,6 +230,55 @@ static void a_container_that_goes_matters_only_if_it_had_connections_to_finish(v
     network_memory_free(memory);
 }
 
+/* Send a datagram to PORT of this node, and return true if it gets to @server. */
+static bool is_delivered(int client, int server)
+{
+    const struct sockaddr_in to = {
+        .sin_family = AF_INET, .sin_port = htons(PORT), .sin_addr = {inet_addr(MEMBER)}};
+    char byte = 0;
+    sendto(client, &byte, 1, 0, (const struct sockaddr *)&to, sizeof(to));
+    return poll(&(struct pollfd){.fd = server, .events = POLLIN}, 1, 2000) == 1 &&
+           recv(server, &byte, 1, 0) == 1;
+}
+
+static void a_udp_flow_that_is_older_than_its_published_port_reaches_it(void **state)
+{
+    (void)state;
+    const struct network_backend backend = {.address = address(ALIVE), .port = PORT + 1};
+    const struct network_publish publish = {
+        .protocol = IPPROTO_UDP, .port = PORT, .backends = &backend, .backends_n = 1};
+    struct network_state network = {.node_id = 1,
+                                    .underlay = {inet_addr(MEMBER)},
+                                    .pool = {address("10.192.0.0"), NETIP_4_BITS + 10},
+                                    .vxlan_port = 4789,
+                                    .vxlan_id = 7401,
+                                    .publishes = &publish};
+    const struct sockaddr_in at = {.sin_family = AF_INET, .sin_port = htons(PORT)};
+    const struct in6_addr own = address(MEMBER);
+    cleanup_netlink struct netlink *route = NULL;
+    struct err err;
+    bool connected;
+    reconnects = false;
+    if (unshare(CLONE_NEWNET) < 0)
+        skip();
+    struct network_memory *memory = network_memory_new();
+    assert_int_equal(netlink_open(NETLINK_ROUTE, &route, &err), 0);
+    netdev_add_address(route, if_nametoindex("lo"), &own, RT_SCOPE_UNIVERSE);
+    assert_int_equal(netlink_flush(route, &err), 0);
+    for (int i = 0; i < 2; i++)
+        assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
+
+    /* The socket on the node itself gets what is not translated. */
+    cleanup_close int client = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    cleanup_close int server = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(bind(server, (const struct sockaddr *)&at, sizeof(at)), 0);
+    assert_true(is_delivered(client, server));
+    network.publishes_n = 1;
+    assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
+    assert_false(is_delivered(client, server));
+    network_memory_free(memory);
+}
+
 /* To a kernel without zones, the zone is one more key that cannot be set, like the state. */
 void real_set(struct nftnl_expr *expr, uint16_t type,
               uint32_t value) __asm__("__real_nftnl_expr_set_u32");
@@ -273,6 +323,7 @@ int main(void)
         cmocka_unit_test(a_new_connection_from_the_same_port_is_kept),
         cmocka_unit_test(connections_are_looked_at_when_something_goes),
         cmocka_unit_test(a_container_that_goes_matters_only_if_it_had_connections_to_finish),
+        cmocka_unit_test(a_udp_flow_that_is_older_than_its_published_port_reaches_it),
         cmocka_unit_test(a_kernel_without_zones_gets_the_other_rules),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
