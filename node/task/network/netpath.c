@@ -123,9 +123,16 @@ bool netpath_round(struct netpath *path, int64_t now_ms)
 bool netpath_is_steady(const struct netpath *path)
 {
     const struct netpath_way *plain = &path->ways[NETPROBE_PLAIN];
-    return !path->is_down && path->ways[NETPROBE_TUNNEL].answered >= NETPATH_STEADY_AFTER &&
-           path->ways[NETPROBE_TUNNEL].lost == 0 && path->ways[NETPROBE_SIZE].lost == 0 &&
-           (path->plain ? plain->lost : plain->answered) == 0;
+    const struct netpath_way *tunnel = &path->ways[NETPROBE_TUNNEL];
+    return !path->is_down && tunnel->answered >= NETPATH_STEADY_AFTER &&
+           netpath_loss(tunnel) == 0 && path->ways[NETPROBE_SIZE].lost == 0 &&
+           (path->plain ? netpath_loss(plain) : plain->answered) == 0;
+}
+
+void netpath_skip(struct netpath *path)
+{
+    if (path->spared + 1 < NETPATH_SPARE_EVERY)
+        path->spared++;
 }
 
 unsigned netpath_steady_every(size_t paths_n, bool cluster_has_tasks)

@@ -9,8 +9,7 @@
  * tunnel as broken after NETPATH_DOWN_AFTER. When packets as large as they may be are lost while
  * small ones get through, smaller ones are tried until one is answered; the largest is tried again
  * now and then. While the plain route is taken and nothing is lost, the tunnel is asked only every
- * NETPATH_SPARE_EVERY rounds. A steady path may be left out of some rounds altogether, and only
- * those in which it is asked count for these rules. Pure.
+ * NETPATH_SPARE_EVERY rounds. A steady path may be left out of some rounds altogether. Pure.
  */
 #ifndef WHERRY_NODE_TASK_NETWORK_NETPATH_H
 #define WHERRY_NODE_TASK_NETWORK_NETPATH_H
@@ -88,8 +87,12 @@ void netpath_forget_plain(struct netpath *path);
  * depend on. */
 bool netpath_round(struct netpath *path, int64_t now_ms);
 
-/* Return true if @path has worked for a while, and nothing about it is being decided. */
+/* Return true if @path has worked without a loss for a while, and nothing about it is being
+ * decided. */
 bool netpath_is_steady(const struct netpath *path);
+
+/* Leave the steady @path out of this round. */
+void netpath_skip(struct netpath *path);
 
 /* Return how many rounds apart a node asks each of its steady paths, if it has @paths_n paths in
  * all. This keeps a node's work the same in a cluster of any size. */

@@ -135,8 +135,10 @@ static void step(void *self)
         if (view.encrypted)
             netpath_forget_plain(path);
         if ((paths->round + i) % every != 0 && netpath_is_steady(path) &&
-            bus_is_connected(paths->daemon->bus, path->peer))
+            bus_is_connected(paths->daemon->bus, path->peer)) {
+            netpath_skip(path);
             continue;
+        }
         if (netpath_tunnel_due(path))
             ask(paths, path, NETPROBE_TUNNEL, 0);
         if (!view.encrypted)

@@ -273,6 +273,9 @@ static void a_path_is_steady_only_while_nothing_is_being_decided(void **state)
     assert_false(netpath_is_steady(&path));
     run_for(&path, &world, NETPATH_PLAIN_AFTER);
     assert_true(netpath_is_steady(&path));
+    for (int i = 1; i < NETPATH_SPARE_EVERY; i++)
+        netpath_skip(&path);
+    assert_true(netpath_tunnel_due(&path));
     path.is_down = true;
     assert_false(netpath_is_steady(&path));
     path.is_down = false;
@@ -281,6 +284,12 @@ static void a_path_is_steady_only_while_nothing_is_being_decided(void **state)
     run(&path, &(struct world){.mtu = 1450});
     netpath_round(&path, 1);
     assert_false(netpath_is_steady(&path));
+
+    /* Its share of lost pings would be shown for very long. */
+    run_for(&path, &world, NETPATH_HISTORY - 1);
+    assert_false(netpath_is_steady(&path));
+    run_for(&path, &world, NETPATH_HISTORY * NETPATH_SPARE_EVERY);
+    assert_true(netpath_is_steady(&path));
 }
 
 static void a_node_asks_a_limited_number_of_steady_paths_in_a_round(void **state)
