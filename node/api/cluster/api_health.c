@@ -18,6 +18,7 @@
 #include "node/cluster/member/clock_judge.h"
 #include "node/cluster/member/clocks.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
+#include "node/cluster/member/heartbeat.h"
 #include "node/cluster/member/members.h"
 #include "node/cluster/member/space.h"
 #include "node/cluster/peers/daemon_state_for_peers.h"
@@ -87,6 +88,13 @@ static bool is_settled(struct daemon *d, const char *name)
     return has_been_up(d, name, true);
 }
 
+/* True when the leader would have marked the other end as down by now, if that were the reason. */
+static bool is_cut_between(struct daemon *d, const struct network_way *way)
+{
+    return !way->up && way->since_ms > 0 && clock_wall_ms() - way->since_ms > HEARTBEAT_TTL_MS &&
+           daemon_is_synced(d) && has_been_up(d, way->to, false);
+}
+
 /* Leaves out the ways to members that are down, or came a moment ago. */
 static void describe_network(struct daemon *d, const struct caller *caller,
                              struct network_status_reply *net, struct health_reply *reply)
@@ -101,7 +109,7 @@ static void describe_network(struct daemon *d, const struct caller *caller,
         diagnose_encryption_node(d->name, net, reply);
     bool settled = is_settled(d, d->name);
     for (size_t i = 0; i < net->ways_n; i++)
-        if (settled && is_settled(d, net->ways[i].to))
+        if (settled && (is_settled(d, net->ways[i].to) || is_cut_between(d, &net->ways[i])))
             net->ways[n++] = net->ways[i];
         else
             record_release(&network_way_type, &net->ways[i]);

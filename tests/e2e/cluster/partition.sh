@@ -45,4 +45,13 @@ try "cut off" in out
 try "it hears nobody" in
 try "nobody hears it" out
 try "cut off from the leader alone" "in $PREFIX.$l" "out $PREFIX.$l"
+
+g=$((6 - l - f))
+drops() { grep -c "n$g is disconnected" "$LAB_RUN/$f.log"; }
+more_drops() { [ "$(drops)" -gt "$1" ]; }
+wait_for 30 "the tunnel" eval 'w "$f" network status --json | jq -e "all(.up)"'
+before=$(drops)
+in_host "$f" nft "add table ip cut; add chain ip cut in { type filter hook prerouting priority -500; }; add rule ip cut in ip saddr $PREFIX.$g drop"
+test_case "two followers lose their connection" wait_for 30 "its end" more_drops "$before"
+test_case "status goes on naming them" wait_for 30 "the finding" unwell "n[123], n[123] .*reach containers" "$l"
 finish
