@@ -183,8 +183,8 @@ static int read_once(struct line *l, int64_t *place, struct frames *frames, bool
         s->has_code = reply.has_code;
         s->code = reply.code;
         *ret_ended = true;
-    } else if (write_frames(frames, reply.output.data, reply.output.len) < 0) {
-        rv = err_errno(err, EPIPE, "write output");
+    } else if ((rv = write_frames(frames, reply.output.data, reply.output.len)) < 0) {
+        rv = err_errno(err, -rv, "write output");
     }
     record_release(&session_read_reply_type, &reply);
     return rv;
@@ -369,7 +369,7 @@ int session_run(struct cli *cli, const struct session_started *started,
     terminal_restore();
     *ret_end = number ? SESSION_SIGNAL : input->detached ? SESSION_DETACHED : SESSION_OVER;
     *ret_code = number ? number : s.has_code ? (int)s.code : -1;
-    if (over && s.err.code != 0)
+    if (over) /* input that was under way when the command ended does not matter */
         failed = s.err;
     line_close(&input->line);
     free(input);

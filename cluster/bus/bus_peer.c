@@ -49,7 +49,8 @@ struct peer *peer_find_key(const struct bus *bus, const struct conn *conn)
     if (tls_peer_key(conn->tls, &key) < 0)
         return NULL;
     struct peer *p = bus->peers;
-    while (p && (p->public_key.len != key.len || memcmp(p->public_key.data, key.data, key.len) != 0))
+    while (p &&
+           (p->public_key.len != key.len || memcmp(p->public_key.data, key.data, key.len) != 0))
         p = p->next;
     bytes_set(&key, NULL, 0);
     return p;

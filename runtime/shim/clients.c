@@ -214,7 +214,8 @@ void shim_client_read(struct shim *shim, struct shim_client *c)
                              .msg_control = control,
                              .msg_controllen = sizeof(control)};
     ssize_t n = recvmsg(c->fd, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
-    if (n < 0 && (errno == EAGAIN || errno == EINTR))
+    /* ECONNRESET says once that it left output unread. Its last messages can still be read. */
+    if (n < 0 && (errno == EAGAIN || errno == EINTR || errno == ECONNRESET))
         return;
     struct cmsghdr *rights = n > 0 ? CMSG_FIRSTHDR(&message) : NULL;
     if (rights && rights->cmsg_type == SCM_RIGHTS) {
@@ -240,7 +241,9 @@ static bool tell_with(struct shim_client *c, const struct shim_message *m,
     struct msghdr message = {.msg_iov = parts, .msg_iovlen = 3};
     if (sendmsg(c->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0)
         return true;
-    if (errno == EAGAIN || errno == EINTR || errno == ENOBUFS)
+    /* One that has hung up is dropped once all that it said was read, which may be SHIM_END. */
+    if (errno == EAGAIN || errno == EINTR || errno == ENOBUFS || errno == EPIPE ||
+        errno == ECONNRESET)
         c->blocked = true;
     else
         drop(c);

@@ -96,7 +96,7 @@ static int open_upload(const struct daemon *d, const char *id, int *ret_fd, stru
     *ret_fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (*ret_fd < 0)
         return err_set(err, ERR_NOTFOUND,
-                       "the uploaded files are no longer on the node; run the copy again");
+                       "the files being copied are no longer on the node; run the copy again");
     return 0;
 }
 

@@ -100,6 +100,12 @@ hundred() {
 }
 test_case "100 MB out of another machine, every byte" hundred
 
+is_gone() { local out; out=$(w 1 exec "$there" ps) && ! grep "$1" <<<"$out"; }
+reader_leaves() { w 1 exec "$there" cat /dev/zero | head -c 1 >/dev/null; wait_for 10 "its end" is_gone /dev/zero; }
+test_case "a command that floods its output ends when the reader leaves" reader_leaves
+into_full() { w 1 exec "$there" echo text >/dev/full; }
+test_case "a full disk is named as the reason" says "No space left" into_full
+
 eight() {
     local i out=$LAB_RUN/eight pids=()
     mkdir -p "$out"
