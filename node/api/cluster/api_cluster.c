@@ -25,6 +25,7 @@
 #include "runtime/container/oci/oci.h"
 #include "runtime/runtime.h"
 #include "store/level.h"
+#include "store/node/node_limit.h"
 
 /* --- init and join ---------------------------------------------------------------------------- */
 
@@ -82,7 +83,7 @@ void api_join(struct api_call *c, const void *request)
 
 static void count_members(struct daemon *d, struct status_reply *s)
 {
-    struct consensus_member members[256];
+    struct consensus_member members[CLUSTER_NODES_MAX];
     size_t n = consensus_members(d->consensus, members, ARRAY_SIZE(members));
     struct node *nodes;
     size_t nodes_n;

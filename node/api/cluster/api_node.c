@@ -13,12 +13,13 @@
 #include "node/common/waiters.h"
 #include "node/plan/impact.h"
 #include "scheduler/placement/sleep_reservation.h"
+#include "store/node/node_limit.h"
 
 static const char *role_of(struct daemon *d, int64_t id, bool *ret_votes)
 {
-    struct consensus_member members[256];
-    size_t n = consensus_members(d->consensus, members, 256);
-    for (size_t i = 0; i < n && i < 256; i++) {
+    struct consensus_member members[CLUSTER_NODES_MAX];
+    size_t n = consensus_members(d->consensus, members, CLUSTER_NODES_MAX);
+    for (size_t i = 0; i < n && i < CLUSTER_NODES_MAX; i++) {
         if (members[i].id != id)
             continue;
         switch (members[i].role) {

@@ -33,6 +33,7 @@
 #include "runtime/net/wireguard/wireguard.h"
 #include "store/level.h"
 #include "store/network/encryption.h"
+#include "store/node/node_limit.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -459,7 +460,8 @@ static bool poll_token(void *arg, bool last)
     struct daemon *d = a->daemon;
     struct err err;
     if (!d->stopping && is_known(a)) {
-        if (address_clash_check(d, &a->change.node, bus_stranger_source(a->stranger), &err) < 0) {
+        if (node_limit_check(d->store, a->change.node.name, &err) < 0 ||
+            address_clash_check(d, &a->change.node, bus_stranger_source(a->stranger), &err) < 0) {
             admission_refuse(a->stranger, &err);
             admitting_free(a);
             return true;

@@ -8,17 +8,17 @@
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "store/level.h"
+#include "store/node/node_limit.h"
 
 enum {
-    MEMBERS_MAX = 256,
     OS_UPDATE_MS = 3600 * 1000, /* for a reboot, a failed trial and the way back */
 };
 
 static bool is_voter(struct daemon *d, int64_t id)
 {
-    struct consensus_member members[MEMBERS_MAX];
-    size_t n = consensus_members(d->consensus, members, MEMBERS_MAX);
-    for (size_t i = 0; i < n && i < MEMBERS_MAX; i++)
+    struct consensus_member members[CLUSTER_NODES_MAX];
+    size_t n = consensus_members(d->consensus, members, CLUSTER_NODES_MAX);
+    for (size_t i = 0; i < n && i < CLUSTER_NODES_MAX; i++)
         if (members[i].id == id)
             return members[i].role == ROLE_VOTER;
     return false;

@@ -12,18 +12,15 @@
 #include "node/cluster/member/space.h"
 #include "node/cluster/peers/node_display_name.h"
 #include "node/common/daemon.h"
+#include "store/node/node_limit.h"
 
 #include <inttypes.h>
 #include <sys/param.h>
 
-enum {
-    NODES_MAX = 256,
-};
-
-static size_t list_nodes(const struct daemon *d, struct consensus_member nodes[NODES_MAX])
+static size_t list_nodes(const struct daemon *d, struct consensus_member nodes[CLUSTER_NODES_MAX])
 {
-    size_t n = consensus_members(d->consensus, nodes, NODES_MAX);
-    return MIN(n, NODES_MAX);
+    size_t n = consensus_members(d->consensus, nodes, CLUSTER_NODES_MAX);
+    return MIN(n, CLUSTER_NODES_MAX);
 }
 
 /* -1 without a majority. */
@@ -32,7 +29,7 @@ static int64_t own_distance_ms(struct daemon *d)
     int64_t distance_ms = consensus_majority_rtt_ms(d->consensus);
     if (distance_ms < 0 || !d->member->is_relayed)
         return distance_ms;
-    struct consensus_member nodes[NODES_MAX];
+    struct consensus_member nodes[CLUSTER_NODES_MAX];
     size_t n = list_nodes(d, nodes);
     for (size_t i = 0; i < n; i++)
         if (nodes[i].id != d->id && d->member->is_relayed(d, nodes[i].id))
@@ -50,8 +47,8 @@ int64_t leader_placement_offer_ms(struct daemon *d)
 
 bool leader_placement_step(struct daemon *d, struct nearness *nearness, int64_t now_ms)
 {
-    struct consensus_member nodes[NODES_MAX];
-    struct contender others[NODES_MAX];
+    struct consensus_member nodes[CLUSTER_NODES_MAX];
+    struct contender others[CLUSTER_NODES_MAX];
     size_t nodes_n = consensus_is_ready(d->consensus) ? list_nodes(d, nodes) : 0, n = 0;
     bool slow = false;
     for (size_t i = 0; i < nodes_n; i++) {

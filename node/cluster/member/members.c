@@ -27,6 +27,7 @@
 #include "runtime/container/oci/oci.h"
 #include "store/level.h"
 #include "store/node/node_labels.h"
+#include "store/node/node_limit.h"
 
 #include <sys/param.h>
 
@@ -39,7 +40,6 @@ enum {
     SULK_MS = 30000,       /* a member that could not get its role is left alone so long */
     DESCRIBE_RETRY_MS = 2000,
     LEAVE_MS = 2000, /* at most, in which a leader that was removed hands on */
-    MEMBERS_MAX = 256,
     /* The round trips from which a node counts as far. They differ, so that votes do not flap. */
     FAR_VOTER_MS = 30,
     FAR_STANDBY_MS = 15,
@@ -76,9 +76,9 @@ struct members {
 
 void standings_read(struct daemon *d, struct standings *ret)
 {
-    struct consensus_member raft[MEMBERS_MAX];
-    size_t raft_n = consensus_members(d->consensus, raft, MEMBERS_MAX);
-    raft_n = raft_n < MEMBERS_MAX ? raft_n : MEMBERS_MAX;
+    struct consensus_member raft[CLUSTER_NODES_MAX];
+    size_t raft_n = consensus_members(d->consensus, raft, CLUSTER_NODES_MAX);
+    raft_n = raft_n < CLUSTER_NODES_MAX ? raft_n : CLUSTER_NODES_MAX;
     struct cluster cluster = {0};
     bool known = store_get(d->store, TABLE_CLUSTER, 1, &cluster) == 0;
     const char *spread = str_or_empty(cluster.spread);
@@ -365,9 +365,9 @@ static bool may_hand_on(struct members *m, const struct node *removed)
         return true;
     if (removed->id == consensus_leader(d->consensus))
         m->handing = removed->id;
-    struct consensus_member raft[MEMBERS_MAX];
-    size_t n = consensus_members(d->consensus, raft, MEMBERS_MAX);
-    for (size_t i = 0; i < n && i < MEMBERS_MAX && removed->id == m->handing; i++)
+    struct consensus_member raft[CLUSTER_NODES_MAX];
+    size_t n = consensus_members(d->consensus, raft, CLUSTER_NODES_MAX);
+    for (size_t i = 0; i < n && i < CLUSTER_NODES_MAX && removed->id == m->handing; i++)
         if (raft[i].id == removed->id)
             return true;
     return false;

@@ -26,6 +26,7 @@
 #include "node/common/daemon.h"
 #include "node/security/auth/rights.h"
 #include "store/level.h"
+#include "store/node/node_limit.h"
 
 enum proposal_state {
     PROPOSAL_WAITING,
@@ -66,7 +67,6 @@ enum {
     TICK_MS = 10,
     RETRY_MS = 50,
     ATTEMPT_MS = 5000,
-    MEMBERS_MAX = 256,
 };
 
 #define TOO_BIG "the change is too large for one log entry (limit 1 MiB): split the stack"
@@ -285,10 +285,10 @@ bool propose_is_hopeless(struct daemon *d)
 {
     if (consensus_leader(d->consensus) != 0)
         return false;
-    struct consensus_member members[MEMBERS_MAX];
-    size_t n = consensus_members(d->consensus, members, MEMBERS_MAX);
+    struct consensus_member members[CLUSTER_NODES_MAX];
+    size_t n = consensus_members(d->consensus, members, CLUSTER_NODES_MAX);
     size_t voters = 0, in_touch = 0;
-    for (size_t i = 0; i < n && i < MEMBERS_MAX; i++) {
+    for (size_t i = 0; i < n && i < CLUSTER_NODES_MAX; i++) {
         if (members[i].role != ROLE_VOTER)
             continue;
         voters++;

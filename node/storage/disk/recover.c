@@ -7,14 +7,11 @@
 #include "cluster/pki/identity.h"
 #include "cluster/raft/consensus.h"
 #include "node/storage/disk/log_state.h"
+#include "store/node/node_limit.h"
 #include "store/store.h"
 
 #include <sys/stat.h>
 #include <uv.h>
-
-enum {
-    MEMBERS_MAX = 256,
-};
 
 /* The member, loaded without a network. */
 struct patient {
@@ -138,11 +135,11 @@ static void name_members(struct patient *p)
 
 static void describe_members(struct patient *p, struct recover_report *r)
 {
-    struct consensus_member members[MEMBERS_MAX];
+    struct consensus_member members[CLUSTER_NODES_MAX];
     struct node *nodes;
     name_members(p);
-    size_t n = consensus_members(p->consensus, members, MEMBERS_MAX);
-    n = n < MEMBERS_MAX ? n : MEMBERS_MAX;
+    size_t n = consensus_members(p->consensus, members, CLUSTER_NODES_MAX);
+    n = n < CLUSTER_NODES_MAX ? n : CLUSTER_NODES_MAX;
     for (size_t i = 0; i < n; i++)
         r->voters += members[i].role == ROLE_VOTER;
     store_list(p->store, TABLE_NODE, BY_NONE, 0, &nodes, &r->members_n);
