@@ -86,10 +86,9 @@ static inline bool is_empty(const void *record, const struct field *f)
 
 /* --- msgpack out --------------------------------------------------------------------------- */
 
-/* Pieces are a few bytes, and there is mostly room. record_encode() ends the buffer. */
-/* glibc copies large blocks with "rep movsb". On AMD's processors that takes ten times as long if
- * the target is a few bytes further into its page than the source, as it is for a large buffer that
- * is copied behind a header into another. Small blocks are copied in another way. */
+/* glibc copies large blocks with "rep movsb". On some AMD processors that is several times slower
+ * if the target is a few bytes further into its page than the source, as it is for a large buffer
+ * that is copied behind a header into another. Small blocks are copied in another way. */
 static void copy_in_blocks(char *to, const char *from, size_t len)
 {
     enum {
@@ -99,6 +98,7 @@ static void copy_in_blocks(char *to, const char *from, size_t len)
         memmove(to + at, from + at, len - at < BLOCK_BYTES ? len - at : BLOCK_BYTES);
 }
 
+/* Pieces are a few bytes, and there is mostly room. record_encode() ends the buffer. */
 static inline int write_buf(void *data, const char *p, size_t len)
 {
     struct buf *out = data;
