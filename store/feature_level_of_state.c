@@ -3,11 +3,12 @@
  * the state. */
 #include "store/level.h"
 
-const unsigned short LEVEL_KNOWN = 11;
+const unsigned short LEVEL_KNOWN = 12;
 
 enum {
     LAST_KIND_OF_LEVEL_9 = 93,
-    LAST_KIND_OF_LEVEL_10 = 165, /* number new kinds above it: the gaps below stay unused */
+    LAST_KIND_OF_LEVEL_10 = 165,
+    LAST_KIND_OF_LEVEL_11 = 194, /* number new kinds above it: the gaps below stay unused */
 };
 
 const struct schema_addition schema_additions[] = {
@@ -52,5 +53,7 @@ int change_kind_level(int kind)
         return LEVEL_FIRST;
     if (kind <= LAST_KIND_OF_LEVEL_9)
         return 9;
-    return kind <= LAST_KIND_OF_LEVEL_10 ? 10 : 11;
+    if (kind <= LAST_KIND_OF_LEVEL_10)
+        return 10;
+    return kind <= LAST_KIND_OF_LEVEL_11 ? 11 : 12;
 }

@@ -5,7 +5,7 @@
 # LONG=10 has the analyzer follow about as many paths as by default, which takes five times as long.
 # QUICK=1 runs the analyzer only on files whose code changed since the last release; the others get the other checks.
 cd "$(dirname "$0")/.." || exit 2
-since=22d5497 last_release=2e1982f
+since=22d5497 last_release=495361f
 
 skip() { echo "skip   $*" && tests/skipped.sh <<<"skip $*"; }
 

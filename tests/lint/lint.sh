@@ -5,7 +5,7 @@
 # QUICK=1 has shellcheck read the files that a script sources only if the script changed since the last release.
 # Each linter counts as one test: "PASSED FAILED SKIPPED" is appended to $WHERRY_COUNTS if that is set.
 cd "$(dirname "$0")/../.." || exit 2
-since=41d6a19 last_release=2e1982f
+since=41d6a19 last_release=495361f
 status=0
 
 count() { [ -z "${WHERRY_COUNTS:-}" ] || echo "$1" >>"$WHERRY_COUNTS"; }

@@ -118,6 +118,8 @@ static void kinds_have_a_level(void **state)
     assert_int_equal(change_kind_level(94), 10);
     assert_int_equal(change_kind_level(165), 10); /* the highest number of release 0.10.0 */
     assert_int_equal(change_kind_level(166), 11);
+    assert_int_equal(change_kind_level(194), 11); /* the highest number of release 0.11.0 */
+    assert_int_equal(change_kind_level(195), 12);
 }
 
 /* --- what stops a member ---------------------------------------------------------------------- */
@@ -145,7 +147,7 @@ static void a_batch_above_its_level_stops_a_member(void **state)
     assert_int_equal(batch_level(batch.data, batch.len), LEVEL_NEXT);
     batch.data[4] = (char)(LEVEL_KNOWN + 1);
     assert_int_equal(apply(w, &batch, &err), ERR_UNSUPPORTED);
-    assert_non_null(strstr(err.msg, "version 12 is not supported"));
+    assert_non_null(strstr(err.msg, "version 13 is not supported"));
     assert_non_null(strstr(err.msg, "upgrade this node"));
 }
 
@@ -198,7 +200,7 @@ static void a_snapshot_of_an_unknown_level_stops_a_member(void **state)
     refuses(old, "feature level 7, which predates the first release");
     store_free(old);
     raise_to(w, LEVEL_KNOWN + 1);
-    refuses(w->store, "level 12, but this version of wherry supports 11; upgrade this node");
+    refuses(w->store, "level 13, but this version of wherry supports 12; upgrade this node");
 }
 
 /* A table that the others do not have must not be in what they read. */
