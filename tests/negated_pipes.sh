@@ -31,6 +31,6 @@ fi
 
 mapfile -t files < <(find tests/{e2e,fault,vm,ui} -name node_modules -prune -o -name '*.sh' -print)
 if find_pipes "${files[@]}" | grep .; then
-    echo "These pass when their command is broken. Use 'lacks' from tests/e2e/lib/negatives.sh."
+    echo "These pass when their command is broken. Use 'lacks' from tests/e2e/lib/assertions.sh."
     exit 1
 fi

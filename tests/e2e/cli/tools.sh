@@ -48,7 +48,7 @@ test_case "in CI it fails" is "$(counted 1 "echo 'skip a: no disk'")" "1: 0 1 0"
 test_case "unless it is expected" is "$(counted 1 "echo 'skip a: set KUBERNETES_SAMPLE to a directory'")" "0: 0 0 1"
 test_case "a script that says nothing fails" is "$(counted 0 true)" "1: 0 1 0"
 test_case "so does one that negates a missing command" \
-    is "$(counted 0 ". $top/tests/e2e/lib/negatives.sh; ! no-such-command; $passes")" "1: 2 1 0"
+    is "$(counted 0 ". $top/tests/e2e/lib/assertions.sh; ! no-such-command; $passes")" "1: 2 1 0"
 test_case "lacks fails with its command" says 'failed with status 1' lacks secret false
 test_case "and with a match" says 'a secret' lacks secret echo a secret
 test_case "not fails for a program that is missing" exits 1 not env no-such-command

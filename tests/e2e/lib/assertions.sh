@@ -1,8 +1,38 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 #
-# Checks that something is absent or refused. A bare "! COMMAND | grep" also passes when the command is broken, so each
-# of these names the way in which its command must end.
+# The assertions of all test scripts. Each prints what it found if it fails. Patterns are extended regular expressions,
+# and a command's output includes its standard error.
+
+# equal GOT WANTED: the two texts are the same.
+equal() { [ "$1" = "$2" ] || { echo "got '$1', wanted '$2'"; return 1; }; }
+
+# outputs TEXT COMMAND...: the command succeeds, and its output is exactly the text.
+outputs() {
+    local out
+    out=$("${@:2}" 2>&1) || { echo "it failed with status $?: $out"; return 1; }
+    [ "$out" = "$1" ] || { echo "got '$out', wanted '$1'"; return 1; }
+}
+
+# prints PATTERN COMMAND...: the command succeeds, and its output matches the pattern.
+prints() {
+    local out
+    out=$("${@:2}" 2>&1) || { echo "it failed with status $?: $out"; return 1; }
+    grep -qaE -- "$1" <<<"$out" || { echo "no '$1' in: $out"; return 1; }
+}
+
+# shows PATTERN COMMAND...: whatever its status, the output matches the pattern.
+shows() {
+    local out
+    out=$("${@:2}" 2>&1)
+    grep -qaE -- "$1" <<<"$out" || { echo "no '$1' in: $out"; return 1; }
+}
+
+# soon COMMAND...: the command, usually another assertion, succeeds within a minute.
+soon() { wait_for 60 "$*" "$@" || { "$@"; return 1; }; }
+
+# A bare "! COMMAND | grep" also passes when the command is broken. So each of the following, which check that something is
+# absent or refused, names the way in which its command must end.
 
 # lacks PATTERN COMMAND...: the command succeeds, and its output does not match the pattern.
 lacks() {
