@@ -361,7 +361,7 @@ const struct command command_upgrade = {
                "run the OS image instead. Each is drained and rebooted, and returns to its\n"
                "previous system by itself if it does not become healthy.",
     .examples = "  wherry machine upgrade\n"
-                "  wherry machine upgrade --from wherry_0.11.0_amd64.deb\n"
+                "  wherry machine upgrade --from wherry_0.12.0_amd64.deb\n"
                 "  wherry machine upgrade --from os/\n"
                 "  wherry machine upgrade --from https://example.com/wherry.tar.xz --sha256 HEX\n",
     .options =

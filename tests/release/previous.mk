@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# make -f previous.mk TOP=THIS-TREE, in the sources of an earlier release: its own Makefile, but with most files
+# make -f previous.mk TOP=THIS-TREE, in the sources of a release before 0.11.0: its own Makefile, but with most files
 # compiled in groups, as deploy/compile/objects.mk does today.
 
 # Only what goes into "wherry" alone, and has no options of its own.

@@ -7,7 +7,7 @@ name=level
 . "$top/tests/release/previous.sh"
 next=$WHERRY WHERRY=$previous/wherry
 begin level 3
-old=$previous_level new=11
+old=$previous_level new=$current_level
 
 level() { w "$1" status --json | jq '.[0].level'; }
 level_is() { [ "$(level "$1")" = "$2" ]; }

@@ -57,7 +57,7 @@ done
 site plain v1
 test_case "an ordinary file is deployed through the new node" w 2 deploy -f "$work/plain/compose.yaml"
 test_case "and rolled out again through an old one" w 3 restart plain
-upgrade 3 && upgrade 1 && wait_for 60 "the new feature level" shows "feature level 11" w 1 status
+upgrade 3 && upgrade 1 && wait_for 60 "the new feature level" shows "feature level $current_level" w 1 status
 test_case "after the upgrade the source is added" add 1
 
 # --- commits and a reboot -------------------------------------------------------------------------

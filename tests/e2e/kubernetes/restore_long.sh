@@ -35,7 +35,7 @@ via=2 test_case "through the old node it is refused too" says "$too_old" deploy
 via=2 test_case "there also without a secret or a volume" says "$too_old" deploy_client
 test_case "nothing of it was applied" diff <(echo "$before") <(state)
 upgrade 2
-wait_for 30 "the new level" level_is 11
+wait_for 30 "the new level" level_is "$current_level"
 
 # --- a restore ------------------------------------------------------------------------------------
 test_case "once all nodes are upgraded, it is deployed" deploy

@@ -24,7 +24,7 @@ upgrade_and_encrypt() {
     upgrade 2 && says "too old for encryption" w 2 network encrypt on &&
         says "too old for encryption" w 1 network encrypt on &&
         upgrade 3 && upgrade 1 &&
-        wait_for 60 "the new feature level" prints "feature level 11" w 1 status &&
+        wait_for 60 "the new feature level" prints "feature level $current_level" w 1 status &&
         wait_for 30 "the note" prints "n1, n2, n3 +container traffic is not encrypted" w 1 status &&
         wait_for 30 "exit status 0" w 1 status && not ip -n "$LAB-1" link show wherry1 &&
         w 1 network encrypt on

@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # An outside client uses one source port through several nodes, which all lead to the task on n3. That takes
-# conntrack zones, so the cluster starts with the last release that had none.
+# conntrack zones. The cluster starts with the previous release, and RELEASE=0.10.0 is the last one that had none.
 . "$(dirname "$0")/../lib.sh"
-name=source-port RELEASE=0.10.0
+name='source-port'
 . "$top/tests/release/previous.sh"
 current=$WHERRY WHERRY=$previous/wherry
 begin source-port 3

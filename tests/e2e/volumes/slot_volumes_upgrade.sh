@@ -43,8 +43,8 @@ upgrade 1
 test_case "a restart keeps the data in a mixed cluster" survives app.mixed mixed cli restart app.mixed
 test_case "a start-first update keeps slot volumes in a mixed cluster" survives app.mixed mixed cli restart app.mixed
 upgrade 2
-at_new_level() { cli events --json | grep -q "feature level 11 enabled"; }
-wait_for 30 "feature level 11" at_new_level
+at_new_level() { cli events --json | grep -q "feature level $current_level enabled"; }
+wait_for 30 "feature level $current_level" at_new_level
 
 test_case "the first restart after the upgrade keeps the data" survives app.restarted restarted cli restart app.restarted
 test_case "deleted files, owners and modes are carried over" \
