@@ -5,7 +5,7 @@
 #   make cri        wherry-cri, the runtime for a Kubernetes node: runtime/cri/cri.mk
 #   sudo make demo  three hosts on this machine run a Compose app; make demo-down removes it all
 #   make check-quick the checks for what you changed: tests/quick.mk
-#   sudo make check what CI runs; make check-unit, check-sim, check-e2e, check-fault: one layer;
+#   sudo make check the first tier of tests; make check-more: the rest of CI; check-unit, check-sim, check-e2e, check-fault: one layer;
 #                   make check-long-PART: the long tests of one area; make check-long: those that are due (tests/long.mk)
 #   sudo make release                all packages and archives, for a web server: deploy/package.mk
 #   make ARCH=arm64 ...              for another kind of machine: deploy/static/static.mk
@@ -17,11 +17,15 @@
 PACKAGES = build-essential pkg-config \
   libraft-dev libuv1-dev libnng-dev libmsgpack-dev libsqlite3-dev libarchive-dev libssl-dev \
   libfyaml-dev libcurl4-openssl-dev libjansson-dev libmnl-dev libnftnl-dev libldns-dev libseccomp-dev uthash-dev \
-  musl-tools crun runc iproute2 nftables curl jq busybox-static procps util-linux zstd \
+  musl-tools crun runc iproute2 nftables curl jq procps util-linux zstd \
   ca-certificates tzdata haproxy
-TEST_PACKAGES = chromium dpkg-dev clang clang-format clang-tidy lld libclang-rt-dev libcmocka-dev xz-utils attr libcap2-bin bind9-dnsutils dnsmasq-base pebble unbound \
+# Beside the dynamic busybox, deploy/demo/busybox.sh gets the static one.
+PACKAGES += $(if $(wildcard /bin/busybox),,busybox-static)
+# What "make check" needs besides, and what the other tiers add.
+CHECK_PACKAGES = libcmocka-dev mold python3 restic attr libcap2-bin openssl xz-utils
+TEST_PACKAGES = chromium dpkg-dev clang clang-format clang-tidy lld libclang-rt-dev bind9-dnsutils dnsmasq-base pebble unbound \
   buildah slirp4netns openssh-client git python3-grpcio python3-websockets python3-aiosmtpd \
-  restic sqlite3 docker-registry e2fsprogs xfsprogs drbd-utils postgresql-client iptables ufw socat strace faketime qemu-system-x86 cpio kmod debootstrap gpg gpg-agent gpgv eatmydata tmux zsh fish python3 python3-yaml skopeo umoci openssl wrk
+  sqlite3 docker-registry e2fsprogs xfsprogs drbd-utils postgresql-client iptables ufw socat strace faketime qemu-system-x86 cpio kmod debootstrap gpg gpg-agent gpgv eatmydata tmux zsh fish python3-yaml skopeo umoci wrk
 # Debian 13 has the client in a package of its own. A Docker that is installed already is used as it is.
 TEST_PACKAGES += $(if $(wildcard /usr/bin/dockerd),,docker.io docker-compose $$(apt-cache pkgnames docker-cli | grep -x docker-cli))
 # Debian 12 has it in QEMU's package.
@@ -78,7 +82,7 @@ include deploy/compile/objects.mk
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
-.PHONY: all as-root deps deps-test demo demo-down format layers clean
+.PHONY: all as-root deps-build deps deps-check deps-test demo demo-down format layers clean
 
 all: $(if $(CROSS),static,$(addprefix $(if $(filter release,$(MODE)),,$(O)/bin/),wherry wherry-shim wherry-image wherry-vm))
 
@@ -115,22 +119,24 @@ $(RECORDS) build/records/tests/unit/store/marks.c: build/records/%.c: %.h base/r
 	$(Q)awk -f base/record/tables.awk $< >$@
 
 # install(PACKAGES): those that are missing.
-install = @missing=; for p in $(1); do \
-  dpkg-query -W -f '$${Status}' $$p 2>/dev/null | grep -q 'ok installed' || missing="$$missing $$p"; \
-  done; [ -z "$$missing" ] || { apt-get update -q && \
-  DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends $$missing; }
+install = @deploy/packages/install.sh $(1)
 
 as-root:
 	@[ "$$(id -u)" = 0 ] || { echo "this target requires root: run 'sudo make $(MAKECMDGOALS)'" >&2; exit 1; }
 
-deps: as-root
+deps-build: as-root
 	$(call install,$(PACKAGES))
-	$(call install,$(LLHTTP_PACKAGE) $(PAGE_PACKAGES))
+	$(call install,$(LLHTTP_PACKAGE))
 
-# The services of a newly installed unbound would take port 53 and become the machine's resolver.
+deps: deps-build
+	$(call install,$(PAGE_PACKAGES))
+
+# The first tier does not test the web UI, for which Debian 12 would install 400 packages.
+deps-check: deps-build
+	$(call install,$(CHECK_PACKAGES))
+
 deps-test: deps
-	@[ -e /usr/sbin/unbound ] || [ ! -d /run/systemd/system ] || systemctl mask unbound.service unbound-resolvconf.service
-	$(call install,$(TEST_PACKAGES) $(STATIC_PACKAGES))
+	$(call install,$(CHECK_PACKAGES) $(TEST_PACKAGES) $(STATIC_PACKAGES))
 	@$(MAKE) --no-print-directory cri-definition-if-possible
 
 # One command: what it needs, three hosts, an app, the loss of a host.

@@ -45,9 +45,7 @@ bench-apply: $(O)/tests/bench/apply_bench
 	$<
 
 bench-swarm: deps
-	dpkg-query -W docker.io containerd iptables >/dev/null 2>&1 || { apt-get update -q && \
-	  DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends \
-	  docker.io containerd iptables; }
+	$(call install,docker.io containerd iptables)
 	$(MAKE) all $(O)/tests/bench/probe
 	tests/bench/swarm.sh
 	tests/bench/bench.sh --peer build/bench/swarm.samples
@@ -144,8 +142,7 @@ bench-build: deps
 
 # The replicated state beside etcd, on the same hosts.
 bench-state: deps
-	dpkg-query -W etcd-server >/dev/null 2>&1 || { apt-get update -q && \
-	  DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends etcd-server; }
+	$(call install,etcd-server)
 	$(MAKE) all $(O)/tests/bench/probe $(O)/tests/bench/load
 	tests/bench/state.sh
 

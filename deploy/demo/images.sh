@@ -30,6 +30,8 @@ work=$(mktemp -d "$out/.work.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 exec 9>"$out/.lock"
 flock 9
+"$(dirname "$0")/busybox.sh"
+PATH=$(realpath "$(dirname "$0")/../..")/build/busybox:$PATH
 
 path_env="PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 . "$(dirname "$0")/pack.sh"

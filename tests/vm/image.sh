@@ -62,7 +62,7 @@ make_initrd() {
     version=$(basename "$out"/kernel/lib/modules/*)
     [ -e "$out/kernel/lib/modules/$version/modules.dep" ] || depmod -b "$out/kernel" "$version"
     mkdir -p "$root"/{bin,dev,proc,sys,root,data,modules}
-    cp /bin/busybox "$root/bin/"
+    cp "$(command -v busybox)" "$root/bin/"
     ln -s busybox "$root/bin/sh"
     for module in $modules; do
         modprobe -d "$out/kernel" -S "$version" --show-depends "$module" 2>/dev/null |
@@ -191,8 +191,8 @@ make_root() {
     mkdir -p "$root"/{usr/bin,usr/sbin,usr/lib,usr/lib64,etc,proc,sys,dev,tmp,run,root,data,wherry/build}
     mkdir -p "$root"/var/{lib,tmp}
     ln -s usr/bin usr/sbin usr/lib usr/lib64 "$root/"
-    cp /bin/busybox "$root/bin/"
-    for applet in $(/bin/busybox --list); do
+    cp "$(command -v busybox)" "$root/bin/"
+    for applet in $(busybox --list); do
         [ "$applet" = busybox ] || ln -s busybox "$root/bin/$applet"
     done
     : >"$work/libs"

@@ -27,7 +27,7 @@ package_previous() {
 # The static binaries run on Debian 13, whatever this machine has.
 package_current() { make -s static && MAKEFLAGS=DEB_STATIC=yes tests/deb.sh "$package" >/dev/null; }
 make_disk() {
-    cp tests/vm/server_guest.sh "$files/stages.sh" && install -D /bin/busybox "$files/opt/busybox" &&
+    cp tests/vm/server_guest.sh "$files/stages.sh" && install -D "$(command -v busybox)" "$files/opt/busybox" &&
         deploy/demo/images.sh build/images busybox >/dev/null && KERNEL_OF=trixie tests/vm/image.sh "$vm" &&
         PACKAGES=apparmor,ufw,docker.io,docker-cli,kmod,dbus MODULES=$vm/kernel/lib/modules FILES=$files INSTALL=no \
             tests/vm/debian.sh "$disk" "$package" build/images/busybox.tar trixie
