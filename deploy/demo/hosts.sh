@@ -222,18 +222,21 @@ w() { # w N COMMAND...
     WHERRY_HOST=unix://$LAB_RUN/$n/wherry.sock "$WHERRY" "$@"
 }
 
-wait_for() { # wait_for SECONDS WHAT COMMAND...: until it succeeds; WAIT_FACTOR times as long at most
-    local end=$((SECONDS + $1 * ${WAIT_FACTOR:-1})) what=$2 attempts=0
-    shift 2
+succeeds_within() { # succeeds_within SECONDS COMMAND...: repeats it; WAIT_FACTOR times as long at most
+    local end=$((SECONDS + $1 * ${WAIT_FACTOR:-1})) attempts=0
+    shift
     until "$@" >/dev/null 2>&1; do
-        if [ $SECONDS -ge $end ]; then
-            echo "timed out waiting for: $what" >&2
-            return 1
-        fi
+        [ $SECONDS -lt $end ] || return 1
         # Asking costs CPU time that the hosts need.
         if [ $((++attempts)) -le 6 ]; then sleep 0.05; else sleep 0.2; fi
     done
 }
+
+wait_for() { # wait_for SECONDS WHAT COMMAND...: the same, but a timeout is an error
+    succeeds_within "$1" "${@:3}" || { wait_timed_out "$2"; return 1; }
+}
+
+wait_timed_out() { echo "timed out waiting for: $1" >&2; }
 
 # Form a cluster of the hosts given: the first founds it, the others join.
 cluster_form() {

@@ -16,6 +16,7 @@ WHERRY=${WHERRY_PROGRAMS:-$top/build/release/bin}/wherry
 [ -z "${LAB_CLIENT:-}" ] || WHERRY_DAEMON=$WHERRY WHERRY=$LAB_CLIENT
 images=$top/build/images
 [ ! -x "$top/build/jq/bin/jq" ] || PATH=$top/build/jq/bin:$PATH # see quick-jq in tests.mk
+PATH=$top/build/busybox:$PATH
 passed=0 failed=0
 WAIT_FACTOR=4 # a busy machine makes a test slower, not red
 MB=1000000
@@ -52,7 +53,7 @@ begin() { # begin NAME HOSTS
         [ $tries -lt 100 ] || { echo "FAIL $name: no network for its hosts"; exit 1; }
     done
     echo $$ >"$LAB_RUN/owner"
-    trap finish EXIT
+    trap 'count_exit; finish' EXIT
     for n in $(seq "$2"); do host_up "$n"; done
     # shellcheck disable=SC2046
     [ "$2" -eq 0 ] || cluster_form $(seq "$2") || { echo "FAIL $name: no cluster"; exit 1; }
@@ -98,6 +99,7 @@ disturbances() { # disturbances TIME
     echo "the case took $((EPOCHSECONDS - $1)) s, until $(date -u +%T); the load is $(cut -d' ' -f1 /proc/loadavg)"
     [ -d "${LAB_RUN:-}" ] || return 0
     for pid in "$LAB_RUN"/[0-9]*.pid; do
+        [ -e "$pid" ] || return 0
         n=$(basename "$pid" .pid)
         daemon_alive "$n" || echo "the daemon of n$n does not run; its log ends with: $(tail -2 "$LAB_RUN/$n.log" 2>&1 | paste -sd' ')"
         [ -S "$LAB_RUN/$n/wherry.sock" ] || continue
@@ -107,18 +109,37 @@ disturbances() { # disturbances TIME
         sort | tail -5 | grep . || echo "no node was counted as down, and none was elected"
 }
 
+# A timeout fails its case, or else the script, even if nobody looks at the status of wait_for. That often runs in a
+# subshell, so timeouts are noted in a file. Where one is no failure, use succeeds_within.
+timeouts=$(mktemp -u)
+wait_timed_out() {
+    echo "timed out waiting for: $1" >&2
+    # An outer wait tries again.
+    [[ " ${FUNCNAME[*]} " == *" succeeds_within "* ]] ||
+        echo "${BASH_SOURCE[2]##*/}:${BASH_LINENO[1]}: timed out waiting for: ${1//$'\n'/ }" >>"$timeouts"
+}
+
+count_timeouts() {
+    [ -e "$timeouts" ] || return 0
+    failed=$((failed + 1))
+    sed "s|^|FAIL ${name:-}: |" "$timeouts"
+    rm -f "$timeouts"
+}
+
 test_case() {
     local what=$1 out began=$EPOCHSECONDS
     shift
+    count_timeouts
     if [ -n "${LAB_VM:-}" ] && grep -qxF "$name: $what" "$top/tests/e2e/lib/vm/skipped"; then
         echo "skip $name: $what"
-    elif out=$("$@" 2>&1); then
+    elif out=$("$@" 2>&1) && [ ! -e "$timeouts" ]; then
         passed=$((passed + 1))
         echo "ok   $name: $what"
     else
         failed=$((failed + 1))
         echo "FAIL $name: $what"
         sed 's/^/     | /' <<<"$out" | tail -20
+        [ ! -e "$timeouts" ] || { sed 's/^/     ! /' "$timeouts" && rm -f "$timeouts"; }
         disturbances "$began" | sed 's/^/     ! /'
         [ -z "${STOP:-}" ] || { trap - EXIT; exit 1; }
     fi
@@ -126,8 +147,10 @@ test_case() {
 
 finish() {
     trap - EXIT
+    count_timeouts
     if [ $failed -gt 0 ]; then
         for log in "$LAB_RUN"/*.log; do
+            [ -e "$log" ] || continue
             echo "--- $log"
             tail -15 "$log"
         done
@@ -137,6 +160,13 @@ finish() {
     [ -z "${WHERRY_COUNTS:-}" ] || echo "$passed $failed 0" >>"$WHERRY_COUNTS"
     [ $failed -eq 0 ]
     exit
+}
+
+# A script that ends with an error has not passed, even if its cases so far have. This comes first in a trap on EXIT.
+count_exit() {
+    local status=$?
+    count_timeouts
+    [ $status = 0 ] || { failed=$((failed + 1)) && echo "FAIL $name: the script ended with status $status"; }
 }
 
 # --- questions about the cluster ------------------------------------------------------------------

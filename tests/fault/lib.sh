@@ -30,7 +30,7 @@ disks_gone() {
 begin_disks() {
     local n disks
     begin "$1" 0
-    trap disks_finish EXIT
+    trap 'count_exit; disks_finish' EXIT
     disks=$(mktemp -d /var/tmp/wherry-disks.XXXXXX) || exit 1
     DISKS=$disks
     for n in $(seq "$2"); do
@@ -43,6 +43,7 @@ begin_disks() {
 
 disks_finish() {
     trap - EXIT
+    count_timeouts
     [ $failed -eq 0 ] || for log in "$LAB_RUN"/*.log; do
         echo "--- $log"
         tail -15 "$log"

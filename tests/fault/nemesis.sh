@@ -14,7 +14,7 @@ linear=$top/build/release/tests/fault/linear
 faketime=$(find /usr/lib -name libfaketime.so.1 | head -1)
 [ -n "$faketime" ] || { echo "FAIL nemesis: libfaketime is not installed: make deps-test"; exit 1; }
 begin nemesis 0
-trap disks_finish EXIT
+trap 'count_exit; disks_finish' EXIT
 DISKS=$(mktemp -d /var/tmp/wherry-disks.XXXXXX) || exit 1
 echo "seed $seed, $members members, $seconds seconds"
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Test the runtime and a daemon on cgroup v2, whichever version this machine has: limits, OOM kill,
-# pause, stats and disk quotas. This is the first boot of check.sh, cut down for "make check".
+# pause, stats and disk quotas. This is the first boot of check.sh, cut down for CI.
 #
 #   tests/vm/cgroup2.sh [BUILD-DIR]          (root; default: build/release)
 #

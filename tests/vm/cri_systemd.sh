@@ -15,6 +15,7 @@ WHERRY=$top/build/release/bin/wherry . tests/e2e/lib/kubelet/lab.sh
 files=$top/$vm/cri_systemd.files package=$vm/cri_systemd.deb disk=$vm/cri_systemd.img
 vm=$vm/trixie-kernel memory=2560
 read -ra stages <<<"${STAGES:-installedkubeadm ${CRITEST:+installedcritest}}"
+[ -n "${CRITEST:-}" ] || echo "skip critest: CRITEST does not name the suite's program"
 step() { "${@:2}" || { echo "FAIL cri_systemd: $1"; exit 1; }; }
 
 # Its binaries are linked with this machine's libraries, which the guest uses where it has none of that name.

@@ -14,7 +14,7 @@ wait_for() { # wait_for SECONDS COMMAND...
     local end=$((SECONDS + 4 * $1)) # an emulated machine on a busy one
     shift
     until "$@" >/dev/null 2>&1; do
-        [ $SECONDS -lt $end ] || { echo "not in time: $*"; systemctl status --no-pager wherry | tail -20; return 1; }
+        [ $SECONDS -lt $end ] || { echo "FAIL systemd: timed out waiting for: $*" >/dev/ttyS0; systemctl status --no-pager wherry | tail -20; return 1; }
         sleep 0.5
     done
 }

@@ -17,7 +17,7 @@ wait_for() { # wait_for SECONDS COMMAND...
     local end=$((SECONDS + 4 * $1)) # an emulated machine on a busy one
     shift
     until "$@" >/dev/null 2>&1; do
-        [ $SECONDS -lt $end ] || { echo "not in time: $*"; return 1; }
+        [ $SECONDS -lt $end ] || { fail "timed out waiting for" "$*" >/proc/$$/fd/1; return 1; }
         sleep 0.2
     done
 }

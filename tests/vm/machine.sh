@@ -8,7 +8,7 @@ cd "$(dirname "$0")/../.." || exit 2
 . tests/e2e/lib/machines/lib.sh
 tests/e2e/lib/machines/bare.sh "$top/build/bare" && tests/vm/image.sh "$vm" || exit 1
 machines_begin machinevm
-trap 'end; finish' EXIT
+trap 'count_exit; end; finish' EXIT
 guest=root@192.0.2.1 root=$LAB_DATA/root
 
 prepare() {

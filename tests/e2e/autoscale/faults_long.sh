@@ -85,3 +85,4 @@ test_case "a new leader scales up" eventually has_count shop 4 6
 rate 1
 test_case "and down, without the lost node" eventually has_count shop 1 1
 load_stop
+exit 0

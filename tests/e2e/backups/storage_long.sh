@@ -11,7 +11,7 @@ mkdir -p "$LAB_DATA"/{1,2}/volumes "$LAB_DATA/bound"
 truncate -s 1G "$LAB_DATA/xfs" && mkfs.xfs -q "$LAB_DATA/xfs" && mount -o loop "$LAB_DATA/xfs" "$LAB_DATA/1/volumes" || exit 1
 mount -t tmpfs -o size=200m volumes "$LAB_DATA/2/volumes"
 truncate -s 20M "$LAB_DATA/disk" && mkfs.ext4 -q "$LAB_DATA/disk" && disk=$(losetup -f --show "$LAB_DATA/disk") || exit 1
-trap 'losetup -d "$disk"; finish' EXIT
+trap 'count_exit; losetup -d "$disk"; finish' EXIT
 host_up 1 && host_up 2 && cluster_form 1 2 && load busybox 1 2 && offsite_start $kind && set_target 1 --schedule off || exit 1
 
 file=$(

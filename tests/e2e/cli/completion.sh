@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib.sh"
 begin completion 1
 screen() { tmux -L "$LAB" "$@"; }
-trap 'screen kill-server 2>/dev/null; finish' EXIT
+trap 'count_exit; screen kill-server 2>/dev/null; finish' EXIT
 file=$(compose app <<'YAML'
 name: shop
 services: {website: {image: "demo/none:1", pull_policy: never, deploy: {replicas: 0}}}

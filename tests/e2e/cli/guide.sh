@@ -15,7 +15,7 @@ for steps in "$top"/tests/e2e/lib/guides/*.sh; do
 done
 page=${1:-docs/start/quick-start.md}
 machines_begin "guide-$(basename "$page" .md)"
-trap 'registry_stop; finish' EXIT
+trap 'count_exit; registry_stop; finish' EXIT
 hub_start "$top/$page" || { failed=1; exit; }
 
 declare -A host=([a]=1 [b]=2 [c]=3 [laptop]=9)

@@ -54,7 +54,7 @@ mount -t overlay -o "lowerdir=$os/lib:/usr/lib" none /usr/lib &&
 SCRIPT
 chmod +x "$os/wherry"
 try_image() { stop_for_upgrade 3 && NEXT=$next WHERRY=$os/wherry daemon_start 3 && caught_up 3; }
-never_raised() { try_image && ! wait_for 4 "level $new" level_is 1 $new; }
+never_raised() { try_image && ! succeeds_within 4 level_is 1 $new; }
 falls_back() { stop_for_upgrade 3 && daemon_start 3 && caught_up 3 && everywhere $old; }
 reports() { WHERRY=$next w 1 status --json | jq -e --arg reason "$1" 'any(.. | objects; .reason == $reason and .about == "n3")'; }
 is_kept() { WHERRY=$next w 1 node ls --json | jq -e '.[] | select(.name == "n3").os_image | .version == "new-1" and (.on_trial | not)'; }

@@ -21,19 +21,14 @@ project() { # project FOLDER: standard input is its services
         cat
     } >"$1/compose.yaml"
 }
-is() { [ "$1" = "$2" ] || { echo "it is '$1', not '$2'"; return 1; }; }
 inside() { w 2 exec "$1" sh -c "$2"; }
-reads() { is "$(inside "$1" "cat $2" | xargs)" "$3"; } # reads TASK FILES WORDS
-prints() { # prints PATTERN COMMAND...: succeeds, and its output has the pattern
-    local out
-    out=$("${@:2}" 2>&1) && grep -qE -- "$1" <<<"$out" || { echo "$out"; return 1; }
-}
+reads() { equal "$(inside "$1" "cat $2" | xargs)" "$3"; } # reads TASK FILES WORDS
 ids() { tasks 2 "$1" | jq -r '.[] | select(.desired == "run") | "\(.service) \(.id)"' | sort; }
 replaces() { # replaces STACK "SERVICE..." COMMAND...: these get new tasks, and no others
     local before
     before=$(ids "$1")
     "${@:3}" || return 1
-    is "$(comm -13 <(echo "$before") <(ids "$1") | sed 's/.*\.//; s/ .*//' | uniq | xargs)" "$2"
+    equal "$(comm -13 <(echo "$before") <(ids "$1") | sed 's/.*\.//; s/ .*//' | uniq | xargs)" "$2"
 }
 
 # --- on a member ----------------------------------------------------------------------------------
@@ -69,11 +64,11 @@ all_read() { # all_read FILES WORDS
     for task in $(tasks 2 shop.web | jq -r '.[] | select(.desired == "run") | .name'); do
         reads "$task" "$1" "$2" && n=$((n + 1))
     done
-    is $n 3
+    equal $n 3
 }
 test_case "every member has the files, one mounted inside another" all_read "/srv/index.html /srv/deep/motd" "one hello"
 inside shop.db 'echo 2 >/data/out/live; echo 3 >/new/row; echo 4 >/state.json'
-test_case "writable folders and an empty file are used in place" is "$(cat "$server"/{data/out/live,new/folder/row,state.json} | xargs)" "2 3 4"
+test_case "writable folders and an empty file are used in place" equal "$(cat "$server"/{data/out/live,new/folder/row,state.json} | xargs)" "2 3 4"
 test_case "a reader sees what is written" reads shop.report /out/live 2
 test_case "and cannot write" says 'Read-only' inside shop.report 'echo >/out/live'
 test_case "a second deploy changes nothing" prints 'Nothing to do' on_member deploy
@@ -104,7 +99,7 @@ test_case "a plan tells of a single file that a program changed" prints 'proxy.c
 put "$shop/proxy.conf" second
 test_case "a single file changed on both sides stops the deploy" says 'proxy.conf: changed both locally and by a container' from_laptop deploy
 test_case "until the user agrees" replaces shop proxy from_laptop deploy --yes
-test_case "the program's version is kept" is "$(cat "$LAB_DATA"/?/files/*/data/proxy.conf | sort | xargs)" "second written"
+test_case "the program's version is kept" equal "$(cat "$LAB_DATA"/?/files/*/data/proxy.conf | sort | xargs)" "second written"
 
 # --- a deployer -----------------------------------------------------------------------------------
 test_case "a deployer gets no folder of a member" says 'deploying it requires the admin role' laptop --context ci deploy -f "$shop/compose.yaml"
@@ -132,7 +127,7 @@ put "$blog/../live.conf" old
 test_case "a deployer sends files for its own stack" from_ci deploy
 test_case "the volume begins with the folder's files and owners" inside blog.app 'cat /uploads/logo /notes/today >/uploads/both && echo square >/uploads/logo'
 test_case "a mount of the folder around it shows the volume" reads blog.front /project/uploads/both "round rest"
-test_case "the laptop's folder is untouched" is "$(ls "$blog/uploads")" logo
+test_case "the laptop's folder is untouched" equal "$(ls "$blog/uploads")" logo
 wait_for 20 "its trap" inside blog.live 'test -e /seen'
 put "$blog/../live.conf" new
 test_case "on-change replaces no task" replaces blog "" from_ci deploy
@@ -162,8 +157,8 @@ test_case "that keeps the program's changes" reads blog.app /uploads/logo square
 test_case "a backup of a user's folder is not silently empty" says 'is the host directory' w 1 volume backup shop_dir.data "$LAB_RUN/data.tar"
 w 1 rm shop >/dev/null && w 1 rm blog >/dev/null
 test_case "its volume can be removed" w 1 volume rm shop_dir.data
-test_case "and the folder stays whole" is "$(cat "$server"/data/{settings,out/sum,out/live} | xargs)" "ours 1 2"
-test_case "copies go with their tasks, unless they were written to" is "$(cat "$LAB_DATA"/?/files/*/data/*)" written
+test_case "and the folder stays whole" equal "$(cat "$server"/data/{settings,out/sum,out/live} | xargs)" "ours 1 2"
+test_case "copies go with their tasks, unless they were written to" equal "$(cat "$LAB_DATA"/?/files/*/data/*)" written
 
 # --- absolute paths -------------------------------------------------------------------------------
 paths=$LAB_DATA/server/paths
@@ -175,7 +170,7 @@ volumes: {bound: {driver_opts: {type: none, o: bind, device: $LAB_DATA/bound}}}
 YAML
 mkdir "$paths/photos" && truncate -s 500G "$paths/photos/all"
 test_case "a folder that no member has is made" w 3 deploy -f "$paths/compose.yaml"
-test_case "and its services stay with it" is "$(tasks 2 paths | jq -r '.[].node' | xargs)" "n3 n3"
+test_case "and its services stay with it" equal "$(tasks 2 paths | jq -r '.[].node' | xargs)" "n3 n3"
 test_case "500 GB to read stay where they are" prints 'photos, which is .* on n3; nothing to send' w 3 plan -f "$paths/compose.yaml"
 test_case "whichever member is called next" prints 'Nothing to do' w 2 deploy -f "$paths/compose.yaml"
 test_case "a volume that binds an empty folder is filled from the image" test -s "$LAB_DATA/bound/passwd"

@@ -17,16 +17,8 @@ project() { # project DIRECTORY: standard input is its services
         cat
     } >"$1/compose.yaml"
 }
-is() { [ "$1" = "$2" ] || { echo "it is '$1', not '$2'"; return 1; }; }
 inside() { w 1 exec "$1" sh -c "$2"; }
-reads() { is "$(inside "$1" "cat $2" | xargs)" "$3"; }
-prints() { # prints PATTERN COMMAND...: it succeeds, and its output has the pattern
-    local out
-    if ! out=$("${@:2}" 2>&1) || ! grep -qE -- "$1" <<<"$out"; then
-        echo "$out"
-        return 1
-    fi
-}
+reads() { equal "$(inside "$1" "cat $2" | xargs)" "$3"; }
 
 # --- several checkouts ----------------------------------------------------------------------------
 laptop=$LAB_DATA/laptop/app ci=$LAB_DATA/ci/app
@@ -37,7 +29,7 @@ done
 put "$laptop/storage/photos/a.jpg" photo
 put "$laptop/storage/old.txt" old
 from() { remote deploy --adopt --yes -f "$1/compose.yaml" "${@:2}"; }
-files() { is "$(inside app.web 'cd /storage; find . -type f | sort' | xargs)" "$1"; }
+files() { equal "$(inside app.web 'cd /storage; find . -type f | sort' | xargs)" "$1"; }
 from "$laptop" >/dev/null
 test_case "a checkout with only placeholders leaves the volume alone" prints 'only placeholder' from "$ci"
 put "$ci/storage/new.txt" new
@@ -104,7 +96,7 @@ modified() { # one time, of all tasks
     times=$(for task in $(tasks 1 site.web | jq -r '.[] | select(.desired == "run") | .name'); do
         inside "$task" 'stat -c %Y /srv/index.html; stat -c %y /srv/index.html /srv/many/7'
     done | sort | uniq -c)
-    is "$(awk '{print $1}' <<<"$times" | sort | xargs)" "2 4" >&2 && awk '$1 == 2 {print $2}' <<<"$times"
+    equal "$(awk '{print $1}' <<<"$times" | sort | xargs)" "2 4" >&2 && awk '$1 == 2 {print $2}' <<<"$times"
 }
 w 1 deploy -f "$site/compose.yaml" >/dev/null
 test_case "all nodes give a file the same time" modified

@@ -34,7 +34,7 @@ cp_() { c cp "$@"; }
 inside() { nsenter -t "$(pids_in 2 "$id" | head -1)" -m -p -u "$@"; }
 [ -z "${LAB_VM:-}" ] || inside() { sleep 1 && w 1 exec box.box "$@"; } # a guest caches for a second
 tmp=$(mktemp -d)
-trap 'rm -rf "$tmp"; finish' EXIT
+trap 'count_exit; rm -rf "$tmp"; finish' EXIT
 
 # --- in ----------------------------------------------------------------------------------------------
 mkdir -p "$tmp/src/sub"

@@ -56,7 +56,7 @@ auth: {htpasswd: {realm: test, path: $dir/htpasswd}}
 YAML
 docker-registry serve "$dir/registry.yaml" >"$dir/log" 2>&1 &
 registry_pid=$!
-trap 'registry_stop; finish' EXIT
+trap 'count_exit; registry_stop; finish' EXIT
 wait_for 10 "the registry" curl -s "http://$registry/v2/"
 w 1 registry set "$registry" --plain-http >/dev/null
 remote=$registry/shop:1

@@ -19,7 +19,7 @@ mac_of() { d exec "$1" cat "/sys/class/net/${2:-eth0}/address"; }
 mkdir "$LAB_RUN/www" && echo node >"$LAB_RUN/www/name"
 nsenter --net="/run/netns/$LAB-1" busybox httpd -f -p 8000 -h "$LAB_RUN/www" &
 server=$!
-trap 'kill $server; finish' EXIT
+trap 'count_exit; kill $server; finish' EXIT
 d network create --subnet 10.78.12.0/29 --gateway 10.78.12.2 --ipv6 --subnet fd00:78:12::/64 front >/dev/null
 d network create --subnet 10.78.13.0/24 back >/dev/null
 d network create --subnet 10.78.14.0/24 --internal closed >/dev/null

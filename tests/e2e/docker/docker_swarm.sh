@@ -21,12 +21,6 @@ is() { # is TEXT COMMAND...: its output, in one line
     [ "$out" = "$1" ] || { echo "${*:2}: '$out', not '$1'"; return 1; }
 }
 
-shows() { # shows PATTERN COMMAND...
-    local out
-    out=$("${@:2}" 2>&1)
-    grep -qE -- "$1" <<<"$out" || { echo "${*:2}: $out"; return 1; }
-}
-
 machine() {
     is "n2 active 2" d info -f '{{.Name}} {{.Swarm.LocalNodeState}} {{.Swarm.Nodes}}' &&
         is "n1 n2" d node ls --format '{{.Hostname}}' && shows 'Hostname:.*n2' d node inspect --pretty self &&

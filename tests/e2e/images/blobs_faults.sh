@@ -5,7 +5,7 @@
 
 begin blobs-faults 0
 registry=$PREFIX.254:5079
-trap 'registry_stop; finish' EXIT
+trap 'count_exit; registry_stop; finish' EXIT
 for n in 1 2 3; do host_up $n --plain-http "$registry"; done
 cluster_form 1 2 3
 

@@ -58,7 +58,7 @@ holds "one changed file in ordinary gzip takes a tenth" 'version "gzip -4" && mo
 holds "damage in the old gzip layer does not spread" 'damage 2 1500000 && version "gzip -4" && moves 1 2'
 
 # --- from a registry ------------------------------------------------------------------------------
-trap 'registry_stop; kill "${stub:-}" 2>/dev/null; finish' EXIT
+trap 'count_exit; registry_stop; kill "${stub:-}" 2>/dev/null; finish' EXIT
 registry_start "$registry"
 asked() { grep -c "GET /v2/.*$(sum_of layer)" "$LAB_RUN/registry.log"; }
 grow() { numbers 2000 "$(cat root/* | wc -c)" >>"root/$1"; }

@@ -14,7 +14,7 @@ log: {level: error}
 YAML
 docker-registry serve "$LAB_RUN/registry.yaml" >"$LAB_RUN/registry.log" 2>&1 &
 registry_pid=$!
-trap 'kill $registry_pid; finish' EXIT
+trap 'count_exit; kill $registry_pid; finish' EXIT
 wait_for 10 "registry" curl -fsS "http://$registry/v2/"
 
 # push ARCHIVE NAME: with the registry's own protocol, from an OCI archive

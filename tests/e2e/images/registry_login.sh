@@ -30,7 +30,7 @@ registry_up() {
 }
 ask() { curl -fsS --cacert "$dir/ca.pem" -u "ann:$password" "$@"; }
 registry_down() { kill "$registry_pid"; wait "$registry_pid" 2>/dev/null; }
-trap 'kill $registry_pid 2>/dev/null; finish' EXIT
+trap 'count_exit; kill $registry_pid 2>/dev/null; finish' EXIT
 
 put_blob() { # put_blob FILE
     local location

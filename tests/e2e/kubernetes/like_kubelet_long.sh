@@ -16,7 +16,7 @@ kube_use like-kubelet && type -P kube-controller-manager kube-scheduler >/dev/nu
 need_program coredns coredns
 begin likekubelet 1
 settings_before=$(machine_settings)
-trap 'kube_down; finish' EXIT
+trap 'count_exit; kube_down; finish' EXIT
 cd "$LAB_RUN" || exit 1
 
 prepare() { # prepare DIRECTORY IMAGE

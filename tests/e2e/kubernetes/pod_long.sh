@@ -22,9 +22,7 @@ is() { # is TEXT COMMAND...: its output, on one line
     got=$("$@" | xargs)
     [ "$got" = "$want" ] || { echo "got '$got' instead of '$want'"; return 1; }
 }
-shows() { local pattern=$1; shift; "$@" 2>&1 | tee /dev/stderr | grep -E -- "$pattern" >/dev/null; }
 task_has() { tasks 1 "$1" | jq -e "map(select(.desired == \"run\")) | length > 0 and all($2)"; }
-soon() { wait_for 30 "$*" "$@"; }
 remove() { w 1 rm "$1" >/dev/null; }
 
 # --- owners ---------------------------------------------------------------------------------------

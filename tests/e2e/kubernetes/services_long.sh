@@ -8,7 +8,7 @@
 sealed_lab services 2
 # shellcheck source=tests/e2e/lib/network/fast_path.sh
 . "$top/tests/e2e/lib/network/fast_path.sh"
-trap 'kill "${helpers[@]}" 2>/dev/null; finish_sealed' EXIT
+trap 'count_exit; kill "${helpers[@]}" 2>/dev/null; finish_sealed' EXIT
 
 on() { echo "deploy: {placement: {constraints: [node.hostname == n$1]}}"; }
 shared='networks: [cluster, default]'

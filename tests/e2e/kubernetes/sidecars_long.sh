@@ -43,7 +43,6 @@ places() { tasks 1 "$1" | jq -r 'map(select(.desired == "run" and .state == "run
 pods_are() { running_is 1 app.web "$1" && [ "$(places app.web)" = "$(places app.web_side)" ]; }
 versions_are() { [ "$(w 1 exec app.web.1 cat /site/main /site/side | xargs)" = "$1 $1" ]; }
 well() { pods_are "$1" && w 1 status; }
-soon() { wait_for 60 "$*" "$@"; }
 then_is() { "${@:2}" && soon well "$1"; } # then_is PODS COMMAND...
 node_of_first() { places app.web | sed 's/^1@n\([0-9]\).*/\1/'; }
 

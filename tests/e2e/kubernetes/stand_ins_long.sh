@@ -23,7 +23,6 @@ inside() { # inside CHECK APP
     WHERRY=$WHERRY WHERRY_HOST=unix://$LAB_RUN/2/wherry.sock NODES=$(echo "$PREFIX".{1,2,3}) \
         python3 -B "$tools/inside.py" "$1" "$manifests" "$2"
 }
-soon() { wait_for 15 "$*" "$@" || "$@"; }
 
 # The manifests have public host names, and no certificate must be ordered for them.
 w 1 ingress set --acme https://127.0.0.1:1/directory >/dev/null || { failed=1; exit; }

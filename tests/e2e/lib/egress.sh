@@ -45,7 +45,7 @@ start_world() {
 sealed_lab() {
     local n
     begin "$1" 0
-    trap finish_sealed EXIT
+    trap 'count_exit; finish_sealed' EXIT
     start_world
     printf '#!/bin/sh\nexec nsenter -t %s -m "%s" "$@"\n' "$server_pid" "$WHERRY" >"$LAB_RUN/daemon"
     chmod +x "$LAB_RUN/daemon"

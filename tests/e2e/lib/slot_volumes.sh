@@ -8,7 +8,6 @@ load_notes() { # load_notes N...
     "$top/deploy/demo/images.sh" "$images" notes >/dev/null && load notes "$@"
 }
 
-equal() { [ "$1" = "$2" ] || { echo "got '$1', expected '$2'"; return 1; }; }
 prints() { # prints PATTERN COMMAND...
     local pattern=$1 out
     shift

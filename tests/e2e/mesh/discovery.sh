@@ -9,7 +9,7 @@
 begin discovery 0
 mdns=$top/tests/e2e/lib/network/mdns.py
 helpers=()
-trap 'kill "${helpers[@]}" 2>/dev/null; finish' EXIT
+trap 'count_exit; kill "${helpers[@]}" 2>/dev/null; finish' EXIT
 beside() { # beside N COMMAND...: runs on host N until the end
     nsenter --net="/run/netns/$LAB-$1" "${@:2}" >/dev/null 2>&1 &
     helpers+=($!)

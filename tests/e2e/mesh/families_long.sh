@@ -9,8 +9,6 @@ begin families 0
 RELEASE=${RELEASE:-0.9.0}
 # shellcheck source=tests/release/previous.sh
 . "$top/tests/release/previous.sh"
-shows() { "${@:2}" 2>&1 | tee /dev/stderr | grep -cE -- "$1" >/dev/null; }
-soon() { wait_for 30 "$*" "$@" || "$@"; }
 family_net 9 46
 
 WHERRY=$previous/wherry family_up 2 46

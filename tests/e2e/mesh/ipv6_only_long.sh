@@ -11,8 +11,6 @@ family_net 9 6
 for n in 1 2 3; do family_net $n 6; done
 client() { in_host 9 "$@"; }
 get() { client curl -gfsSk -m 10 --noproxy '*' "$@"; }
-shows() { "${@:2}" 2>&1 | tee /dev/stderr | grep -cE -- "$1" >/dev/null; }
-soon() { wait_for 30 "$*" "$@" || "$@"; }
 
 # Addresses that come first by number, and must not be chosen.
 ip -n "$LAB-1" addr add 2001:db8:1::1/64 dev eth0 nodad preferred_lft 0

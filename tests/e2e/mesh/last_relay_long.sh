@@ -7,8 +7,6 @@
 # shellcheck source=tests/e2e/lib/network/families.sh
 . "$top/tests/e2e/lib/network/families.sh"
 begin lastrelay 0
-shows() { "${@:2}" 2>&1 | tee /dev/stderr | grep -cE -- "$1" >/dev/null; }
-soon() { wait_for 30 "$*" "$@" || "$@"; }
 family_net 9 46
 family_up 1 46
 family_up 2 4

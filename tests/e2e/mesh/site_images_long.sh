@@ -64,7 +64,7 @@ fresh shop:1 && echo shop:1 >bound
 pushed() { w 1 push -f image.tar shop:1 && together 3 4 5; } # the push's second copy may go there too
 test_case "a pushed image crosses once" crosses in 130 pushed
 
-trap 'registry_stop; finish' EXIT
+trap 'count_exit; registry_stop; finish' EXIT
 registry_start "$registry"
 fresh "$registry/app:1" && publish "$registry/app:1" && echo "$registry/app:1" >bound
 out_before=$(weak_link_bytes home out)

@@ -22,7 +22,7 @@ END
 chmod 755 "$tmp/bin/wherry-image" "$tmp"
 WHERRY=$tmp/bin/wherry
 begin hostile 2
-trap 'rm -f "$tmp"/slow-*; finish' EXIT
+trap 'count_exit; rm -f "$tmp"/slow-*; finish' EXIT
 load busybox 1 2
 host_net 9
 

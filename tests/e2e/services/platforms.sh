@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib.sh"
 
 begin platforms 0
-trap 'registry_stop; finish' EXIT
+trap 'count_exit; registry_stop; finish' EXIT
 registry=$PREFIX.254:5000
 own=$(dpkg --print-architecture)
 oci=application/vnd.oci.image

@@ -19,13 +19,12 @@ mount_disks() {
 }
 
 docker() { DOCKER_HOST=unix://$LAB_RUN/2/docker.sock DOCKER_CONFIG=$LAB_RUN/docker-config timeout 120 /usr/bin/docker "$@"; }
-is() { [ "$1" = "$2" ] || { echo "'$1' is not '$2'"; return 1; }; }
 prints() { "${@:2}" | tee /dev/stderr | grep -E -- "$1"; }
 deploy() { w 2 deploy -f "$project/compose.yaml"; }
 inside() { w "$asked" exec "shop.$1.1" sh -c "$2"; }
-has_data() { is "$(inside "$1" 'cat /data/rows')" "$1"; }
+has_data() { equal "$(inside "$1" 'cat /data/rows')" "$1"; }
 is_empty() { inside "$1" '[ ! -e /data/rows ]'; }
-waits() { is "$(tasks "$asked" "$1" | jq 'any(.state == "waiting" and .reason == "storage_missing") and all(.state != "running")')" true; }
+waits() { equal "$(tasks "$asked" "$1" | jq 'any(.state == "waiting" and .reason == "storage_missing") and all(.state != "running")')" true; }
 each() { for s in "${services[@]}"; do wait_for 20 "$1 $s" "$1" "$s" || return 1; done; }
 write() { inside "$1" "echo $1 >/data/rows"; }
 service_waits() { waits "shop.$1"; }
@@ -46,12 +45,12 @@ YAML
     deploy && each write
 }
 test_case "every kind of storage gets data" first_deploy
-test_case "no marker is put into a volume" is "$(find "$volumes"/shop_{named,unused} -mindepth 1 -printf %f)" rows
+test_case "no marker is put into a volume" equal "$(find "$volumes"/shop_{named,unused} -mindepth 1 -printf %f)" rows
 
 # --- the cluster's volumes ------------------------------------------------------------------------
 test_case "volume ls shows another node's volume with its home and service" \
     prints '^shop_named +n2 \(home\) +available .* shop +shop\.named$' w 1 volume ls
-test_case "volume ls --node lists only that node" is "$(w 2 volume ls -q --node n1)" ""
+test_case "volume ls --node lists only that node" equal "$(w 2 volume ls -q --node n1)" ""
 test_case "volume backup goes to the home" w 1 volume backup shop_named "$LAB_RUN/named.tar"
 test_case "start-empty refuses a volume that has its data" says "not missing any data on n2" w 1 volume start-empty shop_named
 
@@ -63,7 +62,7 @@ test_case "volume ls shows the volumes of a node that is down" prints '^shop_nam
 host_boot 2
 test_case "after a reboot without the disks, the tasks wait" each service_waits
 test_case "a container of 'docker run' waits too" wait_for 20 "the container" waits docker-run
-test_case "nothing is created on the bare mount point" is "$(ls -A "$disk")" ""
+test_case "nothing is created on the bare mount point" equal "$(ls -A "$disk")" ""
 test_case "a volume that never held anything waits for the disk too" wait_for 20 "its task" service_waits unused
 test_case "status names the path and the way out" unwell "$disk/path has held data but is missing.*wherry volume abandon $disk/path" 1
 test_case "why names the path" prints "$volumes/shop_named has held data.*wherry volume restore" w 1 why shop.named
@@ -83,16 +82,16 @@ test_case "status reports a volume that was mounted over" unwell "shop_unused wa
 replace() { mv "$1" "$1.old" && mkdir "$1" && echo new >"$1/rows"; }
 for dir in "$project/data" "$disk/path" "$disk/bound"; do replace "$dir"; done
 test_case "the plan names a replaced directory" prints "update +shop.directory +$project/data was replaced" w 2 plan -f "$project/compose.yaml"
-test_case "a deploy updates the tasks whose directories were replaced" is "$(deploy | awk '$1 == "update" {print $2}' | sort | xargs)" \
+test_case "a deploy updates the tasks whose directories were replaced" equal "$(deploy | awk '$1 == "update" {print $2}' | sort | xargs)" \
     "shop.bound shop.directory shop.path shop.unused"
-for s in directory path bound; do test_case "the task of '$s' has the new directory" is "$(inside $s 'cat /data/rows')" new; done
+for s in directory path bound; do test_case "the task of '$s' has the new directory" equal "$(inside $s 'cat /data/rows')" new; done
 test_case "the next deploy has nothing to do" prints "Nothing to do" deploy
 each write >/dev/null
 file_is_replaced() {
     mkdir "$disk/conf" && echo old >"$disk/app.conf" || return 1
     echo "services: {app: {$box, volumes: ['$disk/app.conf:/app.conf:ro']}}" >"$disk/conf/compose.yaml"
     w 2 deploy -f "$disk/conf/compose.yaml" && sed -i s/old/new/ "$disk/app.conf" && w 2 deploy -f "$disk/conf/compose.yaml" &&
-        is "$(w 2 exec conf.app.1 cat /app.conf)" new && prints "Nothing to do" w 2 deploy -f "$disk/conf/compose.yaml"
+        equal "$(w 2 exec conf.app.1 cat /app.conf)" new && prints "Nothing to do" w 2 deploy -f "$disk/conf/compose.yaml"
 }
 test_case "a deploy updates a task whose file was replaced by renaming" file_is_replaced
 w 2 rm conf >/dev/null
@@ -105,7 +104,7 @@ test_case "the task starts on the restored data" wait_for 20 "its task" has_data
 lose_volume >/dev/null
 deployer=$(w 1 token create -q --role deployer ci)
 test_case "a deployer cannot give data up" says "admin" "$WHERRY" -H "$PREFIX.1" --token "$deployer" volume start-empty shop_named
-test_case "start-empty goes to the home" is "$(w 1 volume start-empty --json shop_named | jq -r '.[0] | "\(.node) \(.path)"')" "n2 $volumes/shop_named"
+test_case "start-empty goes to the home" equal "$(w 1 volume start-empty --json shop_named | jq -r '.[0] | "\(.node) \(.path)"')" "n2 $volumes/shop_named"
 test_case "the task then starts empty" wait_for 20 "its task" is_empty named
 path_given_up() {
     w 1 stop shop.path && rm -r "$disk/path" && w 1 start -d shop.path && w 1 volume abandon "$disk/path" &&

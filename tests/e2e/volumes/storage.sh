@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Storage x operations: every kind of storage goes through every operation. After each, the data is there,
 # or the user is told, or the task waits and status says why. The tables are in tests/e2e/lib/storage/.
-# 'make check' runs the most common operations, and LONG=10 all, also with the kind "pod". Arguments name the
+# CI runs the most common operations, and LONG=10 all, also with the kind "pod". Arguments name the
 # operations to run, and ONLY_KINDS="named path" the kinds.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"

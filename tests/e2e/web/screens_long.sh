@@ -13,7 +13,7 @@ setpriv --pdeathsig TERM /usr/bin/python3 "$top/tests/e2e/lib/notify/inbox.py" "
     >"$LAB_RUN/inbox" 2>"$LAB_RUN/inbox.err" &
 test_case "an inbox takes notifications" wait_for 60 "the inbox" grep -q ready "$LAB_RUN/inbox"
 
-trap 'registry_stop; finish' EXIT
+trap 'count_exit; registry_stop; finish' EXIT
 registry_start "$here:5000" && noise_push "$here:5000" news &&
     skopeo copy -q --{src,dest}-tls-verify=false "docker://$here:5000/news:"{1,2}
 

@@ -104,7 +104,7 @@ test_copy() {
 test_case "a page that was built elsewhere needs no npm" test_copy
 
 registry=$PREFIX.254:5000
-trap 'registry_stop; finish' EXIT
+trap 'count_exit; registry_stop; finish' EXIT
 registry_start "$registry" && noise_push "$registry" news &&
     skopeo copy -q --{src,dest}-tls-verify=false "docker://$registry/news:"{1,2}
 

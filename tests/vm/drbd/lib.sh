@@ -134,7 +134,7 @@ replicas_begin() {
     [ $# = 1 ] || WHERRY=$2/wherry
     begin "$1" 2
     [ $# = 1 ] || for n in 1 2; do cp -r "$2" "$LAB_DATA/$n/programs"; done
-    trap replicas_finish EXIT
+    trap 'count_exit; replicas_finish' EXIT
     cp --sparse=always "$vm/replicas.img" "$LAB_DATA/root.img"
     host_up 3 --witness
     { w 3 join "$PREFIX.1" --token "$(w 1 token create --join --witness -q)" && wait_for 30 "three voters" survives_a_loss &&

@@ -33,7 +33,7 @@ fi
 os_begin() {
     local n leases=()
     begin "$1" "$2"
-    trap os_finish EXIT
+    trap 'count_exit; os_finish' EXIT
     laptop_up
     printf 'StrictHostKeyChecking accept-new\nUserKnownHostsFile /root/.ssh/guests\n' >>"$home/.ssh/config"
     in_host 9 sysctl -qw net.ipv4.ip_forward=0

@@ -14,9 +14,6 @@ answers() {
 
 status_is() { answers "^HTTP/[0-9.]+ $1" "${@:2}"; } # status_is CODE N URL [CURL-OPTION...]
 
-soon() { wait_for 15 "$*" "$@" || "$@"; }
-
-shows() { "${@:2}" 2>&1 | tee /dev/stderr | grep -cE -- "$1" >/dev/null; } # shows PATTERN COMMAND...
 
 tell_proxy() { socat -t 30 - "UNIX:$LAB_RUN/$1/ingress/control" <<<"$2"; } # tell_proxy N COMMAND
 

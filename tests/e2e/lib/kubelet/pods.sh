@@ -21,7 +21,7 @@ kube_begin() {
     [ "$CRI" != wherry-cri ] || [ -x "$KUBE_CRI" ] || { echo "FAIL $name: $KUBE_CRI is missing; run 'make cri'"; exit 1; }
     kube_use "$1" || kube_skip "it needs etcd, kube-apiserver, kubelet and kubectl on PATH, or micromamba"
     settings_before=$(machine_settings)
-    trap kube_finish EXIT
+    trap 'count_exit; kube_finish' EXIT
     kube_up "$1" "$CRI" "${@:2}" || { echo "FAIL $name: the lab did not start"; failed=1; exit; }
 }
 

@@ -63,9 +63,4 @@ apt_repository() {
     sh -c '. "$0/common.sh"; . "$0/local.sh"; step_repository "$@"' "$top/cli/machine" "$@"
 }
 
-prints() { # prints PATTERN COMMAND...: succeeds, and its output has the pattern
-    local out
-    out=$("${@:2}" 2>&1) && grep -qE -- "$1" <<<"$out" || { echo "$out"; return 1; }
-}
-
 members_are() { diff <(laptop node ls --format '{name}:{status}' | sort) <(printf '%s:up\n' "$@"); }

@@ -5,7 +5,7 @@
 # Source it after begin.
 talk_py=$top/tests/e2e/lib/network/talk.py
 helpers=()
-trap 'kill "${helpers[@]}" 2>/dev/null; finish' EXIT
+trap 'count_exit; kill "${helpers[@]}" 2>/dev/null; finish' EXIT
 
 address_of() { w 1 network inspect app_default | jq -r --arg n "app.$1" '.[0].members[] | select(.name == $n) | .address'; }
 netns_of() { # netns_of SERVICE NODE

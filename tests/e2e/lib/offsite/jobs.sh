@@ -13,8 +13,6 @@ set_target() { # set_target N [OPTION...]
     w "$1" backup target set --name main --key-out "$LAB_RUN/key" "${options[@]}" "${@:2}" "$(offsite_url "$kind")" >/dev/null
 }
 
-equal() { [ "$1" = "$2" ] || { echo "got '$1', expected '$2'"; return 1; }; }
-
 plain() { offsite_restic "$kind" "$LAB_RUN/key" --no-lock "$@"; }
 
 # saved VOLUME ENTRY: that file of its newest snapshot

@@ -70,7 +70,7 @@ finish_nodes() {
 begin_nodes() {
     local n
     begin "$1" 0
-    trap finish_nodes EXIT
+    trap 'count_exit; finish_nodes' EXIT
     disk=$LAB_DATA/srv/disk
     mkdir -p "${disk%/*}"
     for n in 1 2 3; do
