@@ -3,7 +3,6 @@
 # What "make check-quick" looks at.
 #
 #   changed.sh files   the files that differ from $SINCE, with new ones and without deleted ones
-#   changed.sh code    those C files that differ in more than their path, includes and comment lines
 #   changed.sh tests   the sources of the unit tests that those files concern
 #
 # SINCE is by default the commit that the upstream branch has too, or HEAD. If nothing differs from it, it is HEAD's parent.
@@ -16,11 +15,6 @@ since() { { git diff --name-only --diff-filter=d "$1" && git ls-files -o --exclu
 files() {
     [ -z "${SINCE:-}" ] || { since "$SINCE"; return; }
     since "$(git merge-base HEAD '@{upstream}' 2>/dev/null || echo HEAD)" | grep . || since HEAD~
-}
-
-code() {
-    git diff -M -l10000 -U0 -I '^#include' -I '^ *(/\*|\* |\*/|\*$)' "${SINCE:-HEAD}" -- '*.c' | sed -n 's|^+++ b/||p'
-    git ls-files -o --exclude-standard '*.c'
 }
 
 # A test concerns a file if it includes the file or its header, or if it is named after a word of it in the same area.
@@ -38,7 +32,6 @@ tests_of() { # tests_of FILE
 
 case ${1:-} in
 files) files ;;
-code) code ;;
 tests) files | while read -r file; do tests_of "$file"; done | sort -u ;;
-*) echo "usage: changed.sh files|code|tests" >&2; exit 2 ;;
+*) echo "usage: changed.sh files|tests" >&2; exit 2 ;;
 esac

@@ -22,7 +22,7 @@ if [ $# -gt 1 ]; then
     inside "$lab" "${@:2}"
     exit
 fi
-# Does this release have all that "make check" would install?
+# Does this release have all that CI would install?
 build deps-test 'install=apt-get install -qs --no-install-recommends $(1)' >>"$root.log"
 build all static unit sim
 build -k "$lab" check-unit check-sim || status=1

@@ -3,7 +3,7 @@
 #   make test TESTS=node/frontend/http [CASE=upload]   these unit test programs, or only their cases with that text in the name
 #   make coverage [TESTS=...]                 line coverage of all or these unit tests: build/coverage/html/index.html
 #   make compile_commands.json                for clangd and other tools
-#   make check-lint                           clang-format, shellcheck, pyflakes, ESLint and actionlint; part of make check
+#   make check-lint                           clang-format, shellcheck, pyflakes, ESLint and actionlint; part of make check-more
 #   sudo make screenshots                     the pictures of the web UI in docs/images
 
 TEST_PACKAGES += shellcheck pyflakes3 gcovr

@@ -1,39 +1,49 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-#   make check-long-PART      the long tests of one area; CONTRIBUTING.md says which part to run for a change
-#   make check-long           the parts that have not passed on this commit, the stalest first; TURN=N: only the Nth
-#   make check-long-status    on which commit each part last passed
-#
-# Each part is planned to end within an hour on two cores.
+#   make check-long           the parts that have not passed on this product code, the stalest first; TURN=N: only the Nth
+#   make check-long-GROUP     the same for the parts that need only namespaces, or also programs or guests
+#   make check-long-PART      one part; docs/project/tests.md says which to run for a change
+#   make check-long-status    the last result of each part
+
+# Root and the packages of CI are enough for these.
+GROUP_namespaces = ci lint sim fuzz cluster network storage churn steady stories services runtime images git sleep tenants lxc
+# These also fetch outside programs or Debian systems, or are about such a program.
+GROUP_programs = backups apps docker ingress security kubernetes cri published ui machines macos docs release newest debian13 bare
+# These run guests in QEMU.
+GROUP_guests = kernel kubeadm vm drbd power-cuts boot server os
+GROUPS = namespaces programs guests
+LONG_PARTS = $(foreach group,$(GROUPS),$(GROUP_$(group)))
 
 # Parts that run scripts, which need root. LONG=10 multiplies their kills, rounds and cycles.
+# A script of CI belongs here only if it does more then, because the part "ci" runs all of them.
 scripts = $(patsubst %,tests/%.sh,$(1))
-LONG_cluster = $(call scripts,fault/kills fault/nemesis fault/power fault/disk fault/repair fault/fulldisk \
-  fault/fulldisk_stop e2e/cluster/twenty)
+LONG_cluster = $(call scripts,fault/kills fault/nemesis fault/power fault/fulldisk_stop e2e/cluster/twenty)
 LONG_storage = $(call scripts,e2e/volumes/storage_random e2e/volumes/storage e2e/volumes/identity)
-LONG_apps = $(wildcard tests/e2e/apps/*.sh) tests/e2e/services/real_app.sh $(call scripts,e2e/templates/wordpress_long e2e/templates/catalogs_long)
+LONG_apps = $(wildcard tests/e2e/apps/*.sh) $(call scripts,e2e/templates/wordpress_long)
+LONG_published = $(call scripts,e2e/templates/catalogs_long e2e/cri/critest_long $(addprefix e2e/kubernetes/,gitea_long sample_long stand_ins_long))
 LONG_churn = $(call scripts,e2e/cluster/churn)
 LONG_steady = $(call scripts,e2e/services/steady_long bench/system_calls)
 LONG_stories = $(call scripts,e2e/cluster/stories_long)
 LONG_services = $(call scripts,fault/single fault/reboots fault/daemon_kills e2e/security/ways_out e2e/web/notify \
   e2e/compose/partners_long)
-LONG_images = $(call scripts,fault/image_power fault/registry e2e/builds/build_long \
-  e2e/builds/dockerfile)
+LONG_images = $(call scripts,fault/image_power e2e/builds/build_long e2e/builds/dockerfile)
 LONG_ingress = $(call scripts,fault/certificates fault/sites e2e/ingress/ingress_load \
   e2e/ingress/requests) $(wildcard tests/e2e/ingress/*_long.sh)
-LONG_git = $(wildcard tests/e2e/git/*.sh)
-LONG_sleep = $(wildcard tests/e2e/sleep/*.sh tests/e2e/autoscale/*.sh tests/vm/sleep*.sh)
+LONG_git = $(wildcard tests/e2e/git/*_long.sh)
+LONG_sleep = $(wildcard tests/e2e/sleep/*_long.sh tests/e2e/autoscale/*_long.sh)
 TEST_PACKAGES += btrfs-progs python3-gunicorn
-LONG_tenants = $(wildcard tests/e2e/tenants/*.sh tests/vm/tenants*.sh)
+LONG_tenants = $(wildcard tests/e2e/tenants/*_long.sh)
 LONG_security = $(wildcard tests/e2e/security/*_long.sh)
 TEST_PACKAGES += age
 TEST_PACKAGES += dosfstools mtools fdisk
-LONG_kubernetes = $(wildcard tests/e2e/kubernetes/*_long.sh)
-LONG_cri = $(wildcard tests/vm/cri*.sh tests/e2e/cri/*_long.sh)
+LONG_kubernetes = $(filter-out $(LONG_published),$(wildcard tests/e2e/kubernetes/*_long.sh))
+LONG_cri = $(filter-out $(LONG_published) $(LONG_kubeadm),$(wildcard tests/e2e/cri/*_long.sh))
+LONG_kubeadm = $(wildcard tests/vm/cri_*.sh tests/e2e/cri/*classes_long.sh) tests/e2e/cri/virtual_machine_long.sh
+LONG_kernel = $(wildcard $(call scripts,vm/wireguard* vm/sleep* vm/tenants* vm/criu))
 TEST_PACKAGES += containernetworking-plugins criu
-LONG_backups = $(wildcard tests/e2e/backups/*.sh)
+LONG_backups = $(wildcard tests/e2e/backups/*_long.sh) $(call scripts,e2e/backups/disaster e2e/backups/restore)
 TEST_PACKAGES += vde-switch
-LONG_network = $(wildcard tests/e2e/mesh/*.sh tests/vm/wireguard*.sh)
+LONG_network = $(wildcard tests/e2e/mesh/*_long.sh)
 LONG_docker = $(call scripts,e2e/docker/differential_commands e2e/docker/differential_compose)
 LONG_ui = $(call scripts,e2e/web/ui) $(wildcard tests/e2e/web/*_long.sh)
 LONG_vm = $(wildcard tests/e2e/vm/vm_*.sh)
@@ -42,28 +52,28 @@ LONG_drbd = $(call scripts,vm/drbd/incidents vm/drbd/killed_daemons vm/drbd/oper
   vm/drbd/upgrade)
 LONG_power-cuts = $(call scripts,vm/drbd/power_cuts)
 LONG_boot = $(call scripts,vm/systemd vm/shutdown vm/check)
-LONG_server = $(call scripts,vm/server)
-LONG_os = $(filter-out %/lib.sh,$(wildcard tests/vm/os/*.sh)) $(wildcard tests/e2e/machines/os_*.sh)
-LONG_machines = $(call scripts,e2e/machines/machine_long vm/machine)
+LONG_server = $(call scripts,vm/server vm/machine)
+LONG_os = $(filter-out %/lib.sh,$(wildcard tests/vm/os/*.sh)) $(call scripts,e2e/machines/os_slots e2e/machines/os_upgrade_long)
+LONG_machines = $(call scripts,e2e/machines/machine_long)
 LONG_lxc = $(call scripts,e2e/machines/lxc_long)
 LONG_macos = $(call scripts,e2e/machines/macos_long)
 LONG_docs = $(call scripts,e2e/cli/guides)
 LONG_release = $(call scripts,e2e/machines/download e2e/machines/upgrade_stored_long) $(FROM_0_9_0)
 FROM_0_9_0 = $(call scripts,e2e/machines/devices_upgrade e2e/machines/upgrade_data e2e/volumes/slot_volumes_upgrade)
-# This one also gets every fault script that no other part names.
-LONG_runtime = $(call scripts,e2e/docker/docker_streams e2e/docker/docker_lost_node) \
-  $(filter-out $(foreach part,$(filter-out runtime,$(SCRIPT_PARTS)),$(LONG_$(part))),$(FAULT))
-SCRIPT_PARTS = cluster network storage backups apps churn steady stories services runtime docker images ingress git security sleep tenants kubernetes cri ui vm drbd power-cuts boot server os machines lxc macos release docs
+LONG_runtime = $(call scripts,e2e/docker/docker_streams fault/rules fault/runtime_kills)
+SCRIPT_PARTS = $(foreach part,$(LONG_PARTS),$(if $(LONG_$(part)),$(part)))
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
 # Two guests keep two processors busy.
-long-drbd: export CHECK_JOBS = 1
+long-drbd long-kernel long-kubeadm: export CHECK_JOBS = 1
 
 # Swap is machine-wide, and these scripts turn it on and off.
 long-sleep: export CHECK_JOBS = 1
 
 # What else a part builds.
-BUILD_cri = cri $(O)/tests/unit/runtime/pod_test
+BUILD_cri = cri
+BUILD_published = cri
+BUILD_kubeadm = cri $(O)/tests/unit/runtime/pod_test
 BUILD_server = static
 BUILD_stories = $(O)/tests/sim/system_test sanitized-programs
 
@@ -84,25 +94,27 @@ AFTER_release = tests/release/rebuild.sh build/download-test || status=1; \
   RELEASE=0.8.0 tests/run_scripts.sh $(FROM_ANY_RELEASE)
 FROM_ANY_RELEASE = $(call scripts,e2e/machines/upgrade e2e/cluster/level e2e/images/layer_delta)
 
-LONG_PARTS = unit lint sim fuzz $(SCRIPT_PARTS) newest debian13
-
-.PHONY: check-long check-long-status $(LONG_PARTS:%=check-long-%) $(LONG_PARTS:%=long-%)
+.PHONY: check-long check-long-status check-long-verdict $(GROUPS:%=check-long-%) $(LONG_PARTS:%=check-long-%) $(LONG_PARTS:%=long-%)
 
 check-long:
 	@tests/long.sh $(if $(TURN),turn $(TURN),resume) $(LONG_PARTS)
 
-check-long-status:
-	@tests/long.sh status $(LONG_PARTS)
+$(GROUPS:%=check-long-%): check-long-%:
+	@tests/long.sh resume $(GROUP_$*)
+
+check-long-status check-long-verdict: check-long-%:
+	@tests/long.sh $* $(LONG_PARTS)
+
+release-tag release-attach: check-long-verdict
 
 $(LONG_PARTS:%=check-long-%): check-long-%:
 	@tests/long.sh run $*
 
 # --- what each part does ---------------------------------------------------------------------------
 
-# A name server with dynamic updates, whose service must not take port 53, and lego.
+# A name server with dynamic updates, and lego.
 .PHONY: deps-dns
 deps-dns: deps-test
-	@[ -e /usr/sbin/knotd ] || [ ! -d /run/systemd/system ] || systemctl mask knot.service
 	$(call install,knot lego)
 long-ingress: deps-dns
 
@@ -111,49 +123,55 @@ deps-os: deps-test
 	$(call install,mmdebstrap erofs-utils ovmf xorriso)
 long-os: deps-os
 
-# The client for macOS must link if there is a zig. What runs is its variant for Linux.
+# The client for macOS must link. What runs is its variant for Linux.
 .PHONY: clients-to-test
-clients-to-test: deps-test deps-macos
+clients-to-test: has-zig deps-test deps-macos
 	$(call install,exfat-fuse exfatprogs libarchive-tools)
-	$(MAKE) -j$$(nproc) tarball XZ_OPT=-1
+	$(MAKE) -s say= -j$$(nproc) tarball XZ_OPT=-1
 	rm -rf $(MAC)/served && install -Dm 644 -t $(MAC)/served build/$(ARCHIVE).tar.xz
-	$(MAKE) -j$$(nproc) portable $(if $(shell command -v $(ZIG)),$(MAC)/arm64/wherry $(MAC)/amd64/wherry) URL=http://127.0.0.1:8765 LINUX=$(MAC)/served
+	$(MAKE) -s say= -j$$(nproc) portable $(MAC)/arm64/wherry $(MAC)/amd64/wherry URL=http://127.0.0.1:8765 LINUX=$(MAC)/served
 long-macos: clients-to-test
 
 # gVisor, for a runtime class.
 .PHONY: deps-runsc
 deps-runsc: deps-test
 	$(call install,runsc)
-long-cri: deps-runsc
+long-cri long-kubeadm: deps-runsc
 
 $(SCRIPT_PARTS:%=long-%): long-%: deps-test
-	$(MAKE) -j$$(nproc) quick-jq all $(DRIVERS) $(BUILD_$*)
-	status=0; LONG=10 tests/run_scripts.sh $(LONG_$*) || status=1; \
+	$(MAKE) -s say= -j$$(nproc) quick-jq all $(DRIVERS) $(BUILD_$*)
+	@status=0; LONG=10 tests/run_scripts.sh $(LONG_$*) || status=1; \
 	$(if $(AFTER_$*),$(AFTER_$*) || status=1;) exit $$status
 
-# make check runs these with sanitizers; here they run as the release is compiled.
-long-unit:
-	$(MAKE) -j$$(nproc) check-unit
+long-ci:
+	.ci/run
 
-long-lint: cri-header-if-possible
-	$(MAKE) -k -j$$(nproc) $(call alone,$(shell find base store cluster scheduler runtime node cli tests -name '*.c'))
+long-bare: deps-test
+	tests/bare.sh 12 13
+
+.PHONY: all-alone
+all-alone: cri-header-if-possible
+	@$(MAKE) -s $(call alone,$(shell find base store cluster scheduler runtime node cli tests -name '*.c'))
+
+long-lint: deps-test
+	$(MAKE) -k -j$$(nproc) all-alone
 	tests/lint/lint.sh
 	LONG=10 tests/tidy.sh
 
 # The default number of runs comes first: only then does cluster_test check how many faults it injected.
-long-sim:
-	$(MAKE) -j$$(nproc) check-sim
+long-sim: deps-check
+	$(MAKE) -s say= -j$$(nproc) check-sim
 	LONG=10 SIM_CLUSTER_DAYS=2000 SIM_DAYS=500 SIM_SYSTEM_SEEDS=800 SIM_SYSTEM_FROM=$$(date +%s) tests/run.sh $(SIM)
 
-long-fuzz:
-	$(MAKE) -j$$(nproc) fuzz FUZZ_SECONDS=60
+long-fuzz: deps-test
+	$(MAKE) -s say= -j$$(nproc) fuzz FUZZ_SECONDS=60
 
 # The cheapest scripts that use each of buildah, HAProxy, git, restic, crun and sops.
 long-newest: deps-test
-	$(MAKE) -j$$(nproc) quick-jq all $(DRIVERS)
+	$(MAKE) -s say= -j$$(nproc) quick-jq all $(DRIVERS)
 	tests/newest.sh tests/run_scripts.sh $(call scripts,e2e/builds/build e2e/builds/dockerfile e2e/ingress/ingress e2e/git/git \
 	  e2e/backups/restic e2e/backups/restore e2e/containers/container_run e2e/security/secrets_long)
 
 long-debian13: deps-test
-	$(MAKE) -j$$(nproc) all $(DRIVERS)
+	$(MAKE) -s say= -j$$(nproc) all $(DRIVERS)
 	tests/debian13.sh

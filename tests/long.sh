@@ -1,62 +1,91 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Run the parts of long.mk, and remember in the repository's .git directory on which commit each passed.
+# Run the parts of long.mk, and keep the last result of each in tests/long_results.
 #
 #   long.sh run PART...       run these
-#   long.sh resume PART...    run those that have not passed on this commit, the stalest first
+#   long.sh resume PART...    run those that have not passed on this product code, the stalest first
 #   long.sh status PART...    list them in that order
+#   long.sh verdict PART...   fail unless the committed results say that all have passed on the committed product code
 #   long.sh turn N PART...    run the Nth, counting round and round
 cd "$(dirname "$0")/.." || exit 2
 git() { command git -c safe.directory='*' "$@" 2>/dev/null; }
-# A copy without the history has nowhere to remember anything.
-record=$(git rev-parse --git-path long-tests) || record=/dev/null
-head=$(git rev-parse HEAD)
+RESULTS=tests/long_results
+# These variables say where to find something. Any other one might shorten a test.
+NEUTRAL='PATH|HOME|TERM|LANG|TMPDIR|CC|CCACHE_.*|ZIG|V|TURN|LAB_SUFFIX|DEBIAN_.*MIRROR|.*_proxy|.*CERT.*|.*_CAINFO|.*_CA_BUNDLE'
+NEUTRAL+='|(NPM|COREPACK|CONDA|MAMBA)_.*|CRITEST|KUBERNETES_SAMPLE|GITEA_(CHART|SOURCE)|(DOKPLOY|COOLIFY)_CATALOG'
 
-is_committed() { [ "$(git rev-parse HEAD)" = "$head" ] && [ -z "$(git status --porcelain)" ]; }
+# Prints a digest of the committed product code, which is all but the tests, the manual and the settings of tools.
+product() { git ls-tree HEAD | grep -vP '\t(tests|docs|\..*|.*\.md)$' | sha256sum | cut -c1-12; }
+
+is_committed() {
+    local changes
+    changes=$(git status --porcelain -- . ":!$RESULTS") && [ -z "$changes" ]
+}
+
+# Prints the variables on make's command line that are not neutral.
+overrides() { grep -oP '(?<=^| )\w+(?=:?=)' <<<"${MAKEFLAGS:-}" | grep -vixE "$NEUTRAL" | xargs; }
+
+record() { # record PART OUTCOME MINUTES
+    local rows
+    flock 9
+    rows=$({ grep -sv -e '^#' -e "^$1 " $RESULTS; printf '%-12s %-7s %-13s %-18s %s\n' "$1" "$2" "$(product)" "$(date -u +%FT%RZ)" "$3"; } | LC_ALL=C sort)
+    printf '%s\n' '# part       result  product code  end                minutes' "$rows" >$RESULTS
+} 9<tests
 
 run() { # run PART...
-    local part outcome committed failed=()
+    local part outcome before began environment name failed=()
     for part; do
-        committed=no outcome=passed
-        ! is_committed || committed=yes
-        STRICT=1 tests/cpu_time.py "check-long-$part" "${MAKE:-make}" "long-$part" || outcome=failed failed+=("$part")
-        if [ $committed = yes ] && is_committed; then
-            echo "$part $outcome $head $(date -u +%F)" >>"$record"
+        outcome=passed began=$SECONDS before=$(is_committed && product) environment=()
+        if [ -z "$(overrides)" ]; then
+            for name in $(compgen -e | grep -vixE "$NEUTRAL"); do environment+=(-u "$name"); done
+        fi
+        env "${environment[@]}" STRICT=1 make --no-print-directory "long-$part" || outcome=failed failed+=("$part")
+        if [ -n "$(overrides)" ]; then
+            echo "$part $outcome, which is not recorded because of $(overrides)"
+        elif is_committed && [ "$before" = "$(product)" ]; then
+            record "$part" $outcome $(((SECONDS - began + 59) / 60))
+            echo "$part $outcome: commit $RESULTS"
         else
-            echo "$part $outcome, which is not remembered: the work tree differs from its commit"
+            echo "$part $outcome, which is not recorded: it did not run on one commit's files"
         fi
     done
     [ ${#failed[@]} = 0 ] || { echo "failed: ${failed[*]}"; return 1; }
 }
 
-# Prints "PART STATE", the stalest first. What has failed on this commit follows the others, so that it cannot hold them up.
-status() { # status PART...
-    local part commit day age state rank
-    for part; do
-        read -r _ _ commit day < <(grep -s "^$part passed " "$record" | tail -1)
-        if [ -z "$commit" ] || ! age=$(git rev-list --count "$commit...$head"); then
-            rank=999999999 state="has never passed"
-        elif [ "$commit" = "$head" ]; then
-            rank=-1 state="passed on this commit"
-        else
-            rank=$age state="passed on ${commit:0:7} ($day), $age commits ago"
-        fi
-        if grep -s "^$part " "$record" | tail -1 | grep -q " failed $head "; then rank=0 state="failed on this commit"; fi
-        printf '%s %-11s %s\n' "$rank" "$part" "$state"
-    done | sort -s -k1,1nr | cut -d' ' -f2-
+# Reads results, and prints "PART STATE", the stalest first. What has failed on this code follows the others, so that it
+# cannot hold them up.
+states() { # states PART...
+    awk -v parts="$*" -v product="$(product)" '
+        $3 == product {rank[$1] = $2 == "passed" ? 3 : 2; state[$1] = $2 " on this code, in " $5 " min"; next}
+        {rank[$1] = 1 $4; state[$1] = $2 " on other code (" substr($4, 1, 10) "), in " $5 " min"}
+        END {
+            for (i = 1; i <= split(parts, part); i++)
+                printf "%s %-12s %s\n", part[i] in state ? rank[part[i]] : 0, part[i], part[i] in state ? state[part[i]] : "has no result"
+        }' | LC_ALL=C sort -s -k1,1 | cut -d' ' -f2-
 }
 
+status() { grep -sv '^#' $RESULTS | states "$@"; }
+
+DONE=' passed on this code'
 command=$1
 shift
 case $command in
-run | status) "$command" "$@" ;;
+run) run "$@" ;;
+status) status "$@" | awk '{print} / min$/ {n++; sum += $(NF - 1)} END {printf "%d of %d parts have a result, and took %.1f hours\n", n, NR, sum / 60}' ;;
 resume)
-    done_already='passed on this commit'
-    is_committed || done_already='^$'
-    mapfile -t due < <(status "$@" | grep -v "$done_already" | cut -d' ' -f1)
+    is_committed || DONE='^$'
+    mapfile -t due < <(status "$@" | grep -v "$DONE" | cut -d' ' -f1)
     echo "${#due[@]} of $# parts are due: ${due[*]}"
     run "${due[@]}"
     ;;
+verdict)
+    passed=$(git show HEAD:./$RESULTS | states "$@")
+    [ "$(grep -c "$DONE" <<<"$passed")" = $# ] || {
+        grep -v "$DONE" <<<"$passed"
+        echo "these long tests have not passed on this product code: run 'sudo make check-long', and commit $RESULTS"
+        exit 1
+    } >&2
+    ;;
 turn) run "${@:2 + $1 % ($# - 1):1}" ;;
-*) echo "usage: long.sh run|resume|status|turn N PART..." >&2; exit 2 ;;
+*) echo "usage: long.sh run|resume|status|verdict|turn N PART..." >&2; exit 2 ;;
 esac

@@ -2,12 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Run test scripts in the order given. Most of their time is waiting for daemons, so the next one begins
 # as soon as the processors are idle for a part of the time; CHECK_JOBS is the most at once (three a
-# processor). What a script wrote is shown when it has ended. Each appends its count to $WHERRY_COUNTS;
-# one that ends without, and has not said "skip", is a failure.
-# LONG=10 has the scripts of tests/fault do ten times as much.
-# Each script's wall time and CPU time follow its output. The most expensive scripts are listed at the
-# end, unless the caller collects the times in $WHERRY_TIMES. The failed cases are repeated there too,
-# unless the caller collects them in $WHERRY_FAILURES.
+# processor). Each gets one line, with its wall time and CPU time, and more only if it failed or V=1 is set.
+# Its whole output is kept in build/logs. Each appends its count to $WHERRY_COUNTS; one that passes no case,
+# and has not said "skip", is a failure. LONG=10 has the scripts of tests/fault do ten times as much.
+# The failed cases are appended to $WHERRY_FAILURES if that is set.
 dir=$(mktemp -d) || exit 2
 trap 'rm -rf "$dir"' EXIT
 processors=$(nproc)
@@ -15,8 +13,9 @@ most=${CHECK_JOBS:-$((processors * 3))}
 failed=() running=()
 here=$(dirname "$0")
 cpu_time=$here/cpu_time.py
-export WHERRY_TIMES=${WHERRY_TIMES:-$dir/times}
-WHERRY_FAILURES=${WHERRY_FAILURES:-$dir/failures}
+logs=$here/../build/logs
+PATH=$(realpath "$here/..")/build/busybox:$PATH
+mkdir -p "$logs" || exit 2
 
 file() { echo "$dir/${1//\//_}"; }
 
@@ -25,7 +24,8 @@ run() { # run SCRIPT: with its own count and output
     WHERRY_COUNTS=$(file "$1").counts "$cpu_time" "$1" timeout $((1800 * ${LONG:-1})) bash "$1" \
         >>"$(file "$1").log" 2>&1 </dev/null
     status=$?
-    [ -s "$(file "$1").counts" ] || grep -q '^skip ' "$(file "$1").log" || status=1
+    grep -qs '^[1-9]' "$(file "$1").counts" || grep -q '^skip ' "$(file "$1").log" || status=1
+    ! grep -qa '^FAIL ' "$(file "$1").log" || status=1
     [ $status = 0 ] || grep -qs '^[0-9]* [1-9]' "$(file "$1").counts" || echo "0 1 0" >>"$(file "$1").counts"
     unexpected=$(WHERRY_COUNTS=$(file "$1").counts "$here/skipped.sh" <"$(file "$1").log") ||
         { status=1 && echo "$unexpected" >>"$(file "$1").log"; }
@@ -33,23 +33,31 @@ run() { # run SCRIPT: with its own count and output
 }
 
 excerpt() { # excerpt SCRIPT: its failed cases with their output, or else its last lines
-    echo "== $1"
-    { grep -E '^(FAIL|     [|!])' "$(file "$1").log" || tail -15 "$(file "$1").log"; } | head -40 | cut -c1-600
+    echo "FAILED $1 (see build/logs/${1//\//_}.log)"
+    { grep -aE '^(FAIL|     [|!])' "$(file "$1").log" || tail -15 "$(file "$1").log"; } | head -60 | cut -c1-600
 }
 
-reap() { # show and count those that have ended
+report() { # report SCRIPT
+    local log counts passed
+    log=$(file "$1").log counts=$(file "$1").counts
+    cp "$log" "$logs/"
+    [ "${V:-0}" = 0 ] || cat "$log"
+    [ -z "$WHERRY_COUNTS" ] || cat "$counts" >>"$WHERRY_COUNTS"
+    passed=$(awk '{n += $1} END {print n + 0}' "$counts")
+    if [ "$(cat "$(file "$1").status")" != 0 ] || grep -q '^[0-9]* [1-9]' "$counts"; then
+        failed+=("$1")
+        excerpt "$1" | tee -a "${WHERRY_FAILURES:-/dev/null}"
+        sed -n '/^--- /,$p' "$log" | head -100 | cut -c1-300 # how the logs of its daemons end
+    elif [ "$passed" != 0 ]; then
+        echo "ok     ${1#tests/} ($passed passed, $(sed -n 's/^time .*: //p' "$log" | tail -1))"
+    fi
+    sed -n 's/^skip  */skip   /p' "$log"
+}
+
+reap() { # report those that have ended
     local script still=()
     for script in "${running[@]}"; do
-        if [ ! -s "$(file "$script").status" ]; then
-            still+=("$script")
-            continue
-        fi
-        echo "== $script"
-        cat "$(file "$script").log"
-        [ -z "$WHERRY_COUNTS" ] || cat "$(file "$script").counts" >>"$WHERRY_COUNTS"
-        [ "$(cat "$(file "$script").status")" = 0 ] && ! grep -q '^[0-9]* [1-9]' "$(file "$script").counts" && continue
-        failed+=("$script")
-        excerpt "$script" >>"$WHERRY_FAILURES"
+        if [ -s "$(file "$script").status" ]; then report "$script"; else still+=("$script"); fi
     done
     running=("${still[@]}")
 }
@@ -71,8 +79,16 @@ room() { # wait two seconds; is there room for another script?
         { [ ${#running[@]} -lt "$processors" ] || [ $(((worked - worked_before) * 100)) -lt $(((all - all_before) * 75)) ]; }
 }
 
+obstacle=$("$here/obstacle.sh")
+if [ -n "$obstacle" ]; then
+    skips=$(for script; do echo "skip   ${script#tests/}: $obstacle"; done)
+    echo "$skips"
+    "$here/skipped.sh" <<<"$skips"
+    exit
+fi
+
 for script; do
-    until room; do :; done
+    until [ ${#running[@]} = 0 ] || room; do :; done
     run "$script" &
     running+=("$script")
 done
@@ -80,6 +96,4 @@ while [ ${#running[@]} -gt 0 ]; do
     sleep 0.5
     reap
 done
-[ ! -e "$dir/times" ] || "$cpu_time" --top
-[ ! -e "$dir/failures" ] || cat "$dir/failures"
 [ ${#failed[@]} -eq 0 ] || { echo "failed: ${failed[*]}"; exit 1; }

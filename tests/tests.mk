@@ -12,6 +12,12 @@ TEST_LIB_OBJECTS = $(call obj,$(LIB_SRC) $(FETCH_LIB_SRC) $(filter-out %/main.c,
 $(TEST_LIB): $(TEST_LIB_OBJECTS)
 	$(Q)rm -f $@; ar rcs $@ $^
 
+# Building the unit tests takes longer than running them, unless they are not optimized, and mold links them.
+ifeq ($(O),build/release)
+$(O)/tests/unit/%.o: OPTIMIZE = -O0
+$(UNIT): private ALL_LDFLAGS += $(if $(wildcard /usr/bin/mold),-fuse-ld=mold -Wl$(comma)--no-threads$(comma)--no-fork)
+endif
+
 # Where a test defines a function of the library, its own definition counts: see replaced.mk.
 OWN_FIRST = -Wl,-z,muldefs
 
@@ -94,12 +100,8 @@ unit test quick-unit check-unsanitized $(if $(COVERAGE),coverage): | $(if $(CROS
 include tests/fuzz.mk
 include tests/docs/docs.mk
 
-# --- all of it -------------------------------------------------------------------------------------
-# Each layer appends "passed failed skipped" to $(COUNTS); the last line adds them up.
+# --- the first two tiers (tier.sh); long.mk has the third ------------------------------------------
 
-COUNTS = $(CURDIR)/build/counts
-TIMES = $(CURDIR)/build/times
-FAILURES = $(CURDIR)/build/failures
 # In check-long alone.
 ONLY_LONG = tests/e2e/machines/download.sh tests/e2e/cluster/twenty.sh
 ONLY_LONG += $(wildcard tests/e2e/vm/vm_*.sh) tests/e2e/volumes/storage_random.sh tests/e2e/cluster/churn.sh
@@ -116,16 +118,26 @@ LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/volumes/storage e2e
 
 .PHONY: check check-scripts check-computed check-san check-layers check-symbols check-tidy check-e2e check-fault check-vm
 .PHONY: check-listed check-warnings check-unsanitized check-tidy-quick test-images quick-jq
+.PHONY: check-build check-more check-more-build check-more-scripts check-more-computed
+
+check: deps-check
+	@tests/tier.sh check
+
+check-more: deps-test
+	@tests/tier.sh check-more
 
 # The web UI and the images wait for downloads, so they start first, while the compilers run.
-check: deps-test
-	@mkdir -p build && rm -f $(COUNTS) $(TIMES) $(FAILURES)
-	WHERRY_TIMES=$(TIMES) tests/cpu_time.py build $(MAKE) -j$$(($$(nproc) + 1)) build/page/assets.c test-images quick-jq all $(DRIVERS)
-	@export WHERRY_TIMES=$(TIMES); status=0; WHERRY_COUNTS=$(COUNTS) WHERRY_FAILURES=$(FAILURES) tests/both.sh || status=1; \
-	tests/cpu_time.py --top; [ ! -e $(FAILURES) ] || cat $(FAILURES); \
-	awk -v status=$$status '{p += $$1; f += $$2; s += $$3} END {if (status && !f) f = 1; \
-	  printf "%d passed, %d failed, %d skipped\n", p, f, s}' $(COUNTS); \
-	exit $$status
+check-build: build/page/assets.c test-images all
+check-more-build: quick-jq check-build $(DRIVERS)
+
+FIRST_SCRIPTS = tests/e2e/services/main_paths.sh
+check-scripts:
+	tests/run_scripts.sh $(FIRST_SCRIPTS)
+
+# The longest begin first. wherry-cri needs more packages, so its tests are in the second tier.
+FIRST_PROGRAMS = $(addprefix $(O)/tests/sim/,staged_test system_test cluster_test) $(filter-out $(CRI_TESTS),$(UNIT))
+check-computed: $(FIRST_PROGRAMS)
+	SIM_SYSTEM_SEEDS=10 SIM_CLUSTER_DAYS=5 tests/run.sh $^
 
 # Nearly every script needs these.
 test-images:
@@ -138,12 +150,12 @@ quick-jq:
 
 # What mostly waits.
 SCRIPTS = $(LONGEST) $(filter-out $(LONGEST),$(E2E) $(FAULT))
-check-scripts: all $(DRIVERS)
-	tests/run_scripts.sh $(SCRIPTS)
+check-more-scripts:
+	tests/run_scripts.sh $(filter-out $(FIRST_SCRIPTS),$(SCRIPTS))
 
 # What keeps the processors busy.
 COMPUTED = check-layers check-symbols check-docs check-lint-quick check-listed check-warnings check-unsanitized check-tidy-quick check-san
-check-computed:
+check-more-computed:
 	@status=0; for target in $(COMPUTED); do tests/cpu_time.py $$target $(MAKE) $$target || status=1; done; exit $$status
 
 check-layers:
@@ -160,7 +172,7 @@ check-tidy: cri-header-if-possible
 check-tidy-quick: cri-header-if-possible
 	QUICK=1 tests/tidy.sh
 
-# Every script is run by make check or by a part of check-long, or is a helper of other scripts.
+# Every script is run by one of the tiers, or is a helper of other scripts.
 HELPERS = %/lib.sh tests/e2e/lib/% $(patsubst %,tests/vm/%.sh,debian debian_guest server_guest kubernetes_guest guest drbd/guest image package)
 UNLISTED = $(filter-out $(HELPERS) $(SCRIPTS) $(LONG_SCRIPTS),$(shell find tests/e2e tests/fault tests/vm -name '*.sh'))
 MISSING = $(filter-out $(wildcard $(SCRIPTS) $(LONG_SCRIPTS)),$(SCRIPTS) $(LONG_SCRIPTS))
@@ -177,18 +189,13 @@ build/alone/%.s: %.c | cri-header-if-possible
 	$(Q)mkdir -p $(@D) && $(CC) $(ALL_CFLAGS) $(CRI_CFLAGS) -O2 -S -o $@ $<
 -include $(shell find build/alone -name '*.d' 2>/dev/null)
 
-# The sanitizer build has no warnings turned on.
-check-warnings: cri-header-if-possible
-	$(Q)$(CC) $(filter-out -MMD -MP,$(ALL_CFLAGS)) $(CRI_CFLAGS) -fsyntax-only \
-	  $(filter-out $(CRI_LEFT_OUT),$(wildcard tests/unit/*/*.c tests/unit/*/*/*.c tests/sim/*.c))
+# The sanitizer build has no warnings turned on, and no other build of CI has these.
+check-warnings:
+	$(Q)$(CC) $(filter-out -MMD -MP,$(ALL_CFLAGS)) -fsyntax-only $(wildcard tests/sim/*.c)
 
-# Unit tests and simulations run under sanitizers. These also run without: they measure or limit memory,
-# which sanitizers prevent. So do these, to get through more runs (tests/unit/scale.h).
-UNSANITIZED = $(patsubst %.c,$(O)/%,$(filter-out $(CRI_LEFT_OUT),$(shell grep -rl __SANITIZE_ tests/unit --include="*_test.c"))) \
-  $(addprefix $(O)/tests/,unit/runtime/confine_test unit/runtime/image_load_test unit/store/alike_test \
-  unit/scheduler/random_test sim/cluster_test sim/lease_test sim/staged_test sim/system_test)
-check-unsanitized: $(UNSANITIZED)
-	SIM_CLUSTER_DAYS=30 tests/run.sh $^
+# What the first tier has left out of the runs without sanitizers.
+check-unsanitized: $(addprefix $(O)/tests/sim/,system_test cluster_test lease_test) $(filter $(CRI_TESTS),$(UNIT))
+	SIM_SYSTEM_FROM=11 SIM_SYSTEM_SEEDS=40 SIM_CLUSTER_DAYS=30 tests/run.sh $^
 
 # With sanitizers, -O0 compiles in a third of the time of -O1, which saves more than the tests lose.
 # What the simulations spend their time in stays optimized; base/ also has a recursion that must fit a thread's stack.

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 #   make docs         update the generated sections of docs/reference
-#   make check-docs   fail if they are stale, or if a Compose key is not documented; part of make check
+#   make check-docs   fail if they are stale, or if a Compose key is not documented; part of make check-more
 
 .PHONY: docs check-docs
 

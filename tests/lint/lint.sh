@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # lint.sh [FILE...]: clang-format on all C files, actionlint on all workflows; shellcheck, pyflakes and ESLint on the
 # files that are new since release 0.9.0. With FILE, only on those among them.
-# QUICK=1 has shellcheck read the files that a script sources only if the script changed since the last release.
+# QUICK=1 checks only the files that have changed since the last release.
 # Each linter counts as one test: "PASSED FAILED SKIPPED" is appended to $WHERRY_COUNTS if that is set.
 cd "$(dirname "$0")/../.." || exit 2
 since=41d6a19 last_release=495361f
@@ -16,6 +16,7 @@ skip() { # skip LINTER REASON
 }
 
 wanted=$(printf '%s\n' "$@")
+[ -z "${QUICK:-}" ] || wanted=$(SINCE=$last_release tests/changed.sh files 2>/dev/null)
 chosen() { if [ -n "$wanted" ]; then grep -xF "$wanted"; else cat; fi; }
 
 lint() { # lint LINTER NUMBER-OF-FILES COMMAND...
@@ -33,15 +34,15 @@ lint() { # lint LINTER NUMBER-OF-FILES COMMAND...
 
 is_shell_script() { [[ $1 == *.sh ]] || head -c 40 "$1" | head -1 | grep -qaE '^#!.*[/ ](ba|da)?sh\b'; }
 
-# Reading a script's libraries takes ten times as long as the script, and these checks need them.
-NEED_SOURCES=SC1090,SC1091,SC2034,SC2086,SC2153,SC2154,SC2164
-check_scripts() { # check_scripts SCRIPT...
-    local changed rv=0 each=(xargs -r -n 8 -P "$(nproc)" shellcheck)
-    changed=$(printf '%s\n' "$@")
-    [ -z "${QUICK:-}" ] || changed=$(SINCE=$last_release tests/changed.sh files) || return 1
-    printf '%s\n' "$@" | grep -xF "$changed" | "${each[@]}" -x --source-path=SCRIPTDIR || rv=1
-    printf '%s\n' "$@" | grep -vxF "$changed" | "${each[@]}" --exclude="$NEED_SOURCES" || rv=1
-    return "$rv"
+check_scripts() { printf '%s\n' "$@" | xargs -r -n 8 -P "$(nproc)" shellcheck -x --source-path=SCRIPTDIR; }
+
+# Older scripts still have some assertions of their own.
+adds_no_assertion() {
+    local added
+    added=$(git -c safe.directory='*' diff -U0 "$last_release" -- tests/e2e tests/fault ':!tests/e2e/lib/assertions.sh') || return 1
+    grep -E '^\+ *(is|equal|outputs|prints|shows|soon|eventually|says|lacks|exits)\(\)' <<<"$added" || return 0
+    echo "use those of tests/e2e/lib/assertions.sh"
+    return 1
 }
 
 # Each version of clang-format lays out some code differently.
@@ -78,6 +79,7 @@ case $? in
         esac
     done < <(chosen <<<"$files")
     lint shellcheck ${#scripts[@]} check_scripts "${scripts[@]}"
+    lint assertions ${#scripts[@]} adds_no_assertion
     lint pyflakes ${#python[@]} pyflakes3 "${python[@]}"
     [ ${#javascript[@]} = 0 ] || node/frontend/ui/fetch.sh tests/lint build/lint || exit 2
     lint eslint ${#javascript[@]} node build/lint/node_modules/eslint/bin/eslint.js \

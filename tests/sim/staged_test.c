@@ -78,6 +78,8 @@ int main(int argc, char **argv)
         fprintf(stderr, "there is no such run\n");
         return 2;
     }
+    if (!machines_possible())
+        return 0;
     if (argc == 2)
         cmocka_set_test_filter(argv[1]);
     return _cmocka_run_group_tests("staged", tests, runs_n, NULL, NULL);

@@ -286,6 +286,8 @@ int main(int argc, char **argv)
         fputs(usage, stderr);
         return 2;
     }
+    if (!machines_possible())
+        return 0;
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(random_runs_find_only_known_violations),
         cmocka_unit_test(each_known_violation_shows_with_its_seed),

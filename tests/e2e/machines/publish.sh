@@ -68,7 +68,7 @@ test_case "as a new file" prints 'for amd64' "$mac/running"
 export GIT_DIR=$LAB_DATA/git GNUPGHOME=$LAB_RUN/gnupg TAG=v$version
 commit() { git -c user.name=test -c user.email=test@example.com commit-tree -m "$1" "$(git mktree </dev/null)"; }
 step() { env "${@:2}" "$steps/github.sh" "$1" "$version" "$site"; }
-target() { make -sC "$top" "$1" DOWNLOAD="$site"; }
+target() { make -sC "$top" "$1" DOWNLOAD="$site" LONG_PARTS=; } # tools.sh tests the verdict
 git init -q --bare && git update-ref HEAD "$(commit first)"
 test_case "a tag must be the version" says "expected TAG=v$version" step tag TAG=v0.1.0
 test_case "and exist" says 'no such tag' step tag
@@ -81,7 +81,7 @@ test_case "make release-tag" target release-tag
 github=$LAB_DATA/github
 "$top/tests/e2e/lib/machines/github.py" "$LAB_RUN/github.sock" "$github" &
 server=$!
-trap 'kill $server; finish' EXIT
+trap 'count_exit; kill $server; finish' EXIT
 export GH_CONFIG_DIR=$LAB_DATA/gh GH_HOST=github.invalid GH_REPO=team/wherry GH_ENTERPRISE_TOKEN=test GH_NO_UPDATE_NOTIFIER=1
 unset GH_TOKEN GITHUB_TOKEN
 echo "http_unix_socket: $LAB_RUN/github.sock" | install -Dm 644 /dev/stdin "$GH_CONFIG_DIR/config.yml"
@@ -116,7 +116,7 @@ truncate -s -1 "$site/wherry.rb"
 wait_for 10 "the server" test -S "$LAB_RUN/github.sock"
 test_case "none of those reached GitHub" test ! -e "$github/requests"
 
-test_case "make release-attach" unshare --net make -sC "$top" release-attach DOWNLOAD="$site"
+test_case "make release-attach" unshare --net make -sC "$top" release-attach DOWNLOAD="$site" LONG_PARTS=
 test_case "the release has the tag" grep "^POST .*/repos/team/wherry/releases .*\"tag_name\":\"$TAG\"" "$github/requests"
 test_case "and is published in the end" prints '^PATCH .*"draft": ?false' tail -n 1 "$github/requests"
 test_case "with every file that apt and install.sh need" diff -r -x dists -x Release "$site" "$github/assets"

@@ -115,6 +115,10 @@ void replay(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 /* --- machines.c ------------------------------------------------------------------------------- */
 
+/* Returns whether this process may create the namespaces of machines_create(). If not, it prints
+ * the line that reports a skip. */
+bool machines_possible(void);
+
 /* Leave this machine's mounts and network for private ones, and create @n machines. */
 void machines_create(int n);
 

@@ -16,6 +16,7 @@
 #include <signal.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 enum {
@@ -75,11 +76,28 @@ static void make_root(int machine)
     check(symlink("/.proc/self", self) == 0 && symlink("/.proc/thread-self", thread) == 0);
 }
 
+enum {
+    NAMESPACES = CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWUTS,
+};
+
+bool machines_possible(void)
+{
+    int status;
+    const pid_t pid = fork();
+    check(pid >= 0);
+    if (pid == 0) /* AppArmor may allow the namespaces, and then refuse their use. */
+        _exit(unshare(NAMESPACES) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0);
+    check(waitpid(pid, &status, 0) == pid && WIFEXITED(status));
+    if (status != 0)
+        puts("skip simulation: user namespaces cannot be created here, as in a container");
+    return status == 0;
+}
+
 static void enter_namespaces(void)
 {
     cleanup_free char *users = str_printf("0 %u 1", geteuid());
     cleanup_free char *groups = str_printf("0 %u 1", getegid());
-    if (unshare(CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWUTS) < 0) {
+    if (unshare(NAMESPACES) < 0) {
         fprintf(stderr, "cannot create a user namespace: %s; run this as root\n", strerror(errno));
         _exit(2);
     }

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
+#include "tests/unit/obstacle.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -184,9 +185,7 @@ int main(void)
         cmocka_unit_test(errors_name_the_program),
         cmocka_unit_test(it_starts_although_another_child_has_inherited_a_file_of_its_root),
     };
-    if (geteuid() != 0) {
-        puts("sandbox_test: skipped: namespaces take root");
+    if (obstacle_reported())
         return 0;
-    }
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -8,6 +8,7 @@
 #include "base/fs/file.h"
 #include "base/mem.h"
 #include "runtime/image_helper/common/confine.h"
+#include "tests/unit/obstacle.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -200,9 +201,7 @@ int main(void)
         cmocka_unit_test(unpacking_keeps_what_it_needs),
         cmocka_unit_test(pulling_keeps_the_network_only),
     };
-    if (geteuid() != 0) {
-        puts("confine_test: skipped: namespaces take root");
+    if (obstacle_reported())
         return 0;
-    }
     return cmocka_run_group_tests(tests, setup, teardown);
 }

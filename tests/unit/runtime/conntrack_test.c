@@ -7,6 +7,7 @@
 #include "runtime/net/netlink.h"
 #include "runtime/net/netplan.h"
 #include "runtime/net/network.h"
+#include "tests/unit/obstacle.h"
 
 #include <arpa/inet.h>
 #include <libmnl/libmnl.h>
@@ -110,7 +111,7 @@ static void a_new_connection_from_the_same_port_is_kept(void **state)
     cleanup_netlink struct netlink *nl = NULL;
     struct netplan plan;
     struct err err;
-    if (unshare(CLONE_NEWNET) < 0)
+    if (obstacle_reported() || unshare(CLONE_NEWNET) < 0)
         skip();
     assert_int_equal(netlink_open(NETLINK_NETFILTER, &nl, &err), 0);
     assert_int_equal(netplan_init(&plan, &network, NULL, &err), 0);
@@ -144,7 +145,7 @@ static void connections_are_looked_at_when_something_goes(void **state)
     struct err err;
     bool connected;
     reconnects = false;
-    if (unshare(CLONE_NEWNET) < 0)
+    if (obstacle_reported() || unshare(CLONE_NEWNET) < 0)
         skip();
     struct network_memory *memory = network_memory_new();
     assert_int_equal(netlink_open(NETLINK_NETFILTER, &nl, &err), 0);
@@ -200,7 +201,7 @@ static void a_container_that_goes_matters_only_if_it_had_connections_to_finish(v
     struct err err;
     bool connected;
     reconnects = false;
-    if (unshare(CLONE_NEWNET) < 0)
+    if (obstacle_reported() || unshare(CLONE_NEWNET) < 0)
         skip();
     struct network_memory *memory = network_memory_new();
     const struct in6_addr own = address(MEMBER);
@@ -259,7 +260,7 @@ static void a_udp_flow_that_is_older_than_its_published_port_reaches_it(void **s
     struct err err;
     bool connected;
     reconnects = false;
-    if (unshare(CLONE_NEWNET) < 0)
+    if (obstacle_reported() || unshare(CLONE_NEWNET) < 0)
         skip();
     struct network_memory *memory = network_memory_new();
     assert_int_equal(netlink_open(NETLINK_ROUTE, &route, &err), 0);
@@ -306,7 +307,7 @@ static void a_kernel_without_zones_gets_the_other_rules(void **state)
     struct err err;
     bool connected;
     reconnects = false;
-    if (unshare(CLONE_NEWNET) < 0)
+    if (obstacle_reported() || unshare(CLONE_NEWNET) < 0)
         skip();
     struct network_memory *memory = network_memory_new();
     lacks_zones = true;

@@ -8,6 +8,7 @@
 
 #include "runtime/common/internal.h"
 #include "runtime/container/lifecycle/state.h"
+#include "tests/unit/obstacle.h"
 
 static void test_run_and_exit_code(void **unused)
 {
@@ -685,7 +686,7 @@ static void test_cycles_leave_nothing(void **unused)
 static void test_with_runc(void **unused)
 {
     (void)unused;
-    if (access("/usr/sbin/runc", X_OK) < 0)
+    if (access("/usr/sbin/runc", X_OK) < 0 && access("/usr/bin/runc", X_OK) < 0)
         skip();
     runtime_close(rt);
     rt = open_runtime("runc");
@@ -764,10 +765,8 @@ int main(int argc, char **argv)
     };
     if (argc == 3) /* container_test only PATTERN */
         cmocka_set_test_filter(argv[2]);
-    if (geteuid() != 0 || access("/bin/busybox", X_OK) < 0) {
-        print_message("skipped: needs root and busybox\n");
+    if (obstacle_reported())
         return 0;
-    }
     if (argc == 2 && strcmp(argv[1], "cgroup2") == 0)
         return cmocka_run_group_tests(cgroup2_tests, set_up, tear_down);
     return cmocka_run_group_tests(tests, set_up, tear_down);

@@ -9,6 +9,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/common/tree_copy.h"
 #include "runtime/drbd/drbd_copy_fs.h"
+#include "tests/unit/obstacle.h"
 
 #include <fcntl.h>
 #include <setjmp.h>
@@ -137,10 +138,8 @@ int main(void)
         CASE(a_directory_that_was_replaced_meanwhile_is_not_converted),
         CASE(a_pass_can_pause_after_any_item),
     };
-    if (geteuid() != 0) {
-        puts("skip conversion_test: it requires root, for owners and device nodes");
+    if (obstacle_reported())
         return 0;
-    }
     repository = getcwd(NULL, 0);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

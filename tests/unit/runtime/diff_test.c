@@ -6,6 +6,7 @@
 #include "base/fs/file.h"
 #include "base/mem.h"
 #include "runtime/files/diff.h"
+#include "tests/unit/obstacle.h"
 
 #include <fcntl.h>
 #include <setjmp.h>
@@ -109,7 +110,7 @@ static void test_added_changed_deleted(void **state)
 static void test_whiteouts_and_layers_that_hide(void **state)
 {
     (void)state;
-    if (geteuid() != 0)
+    if (obstacle_reported())
         skip();
     folder("low/a");
     file("low/a/x");
@@ -128,7 +129,7 @@ static void test_whiteouts_and_layers_that_hide(void **state)
 static void test_a_folder_made_anew(void **state)
 {
     (void)state;
-    if (geteuid() != 0)
+    if (obstacle_reported())
         skip();
     folder("low/a");
     file("low/a/kept");

@@ -7,6 +7,7 @@
 
 #include "runtime/container/exec/attach.h"
 #include "runtime/container/exec/exec.h"
+#include "tests/unit/obstacle.h"
 
 #include <poll.h>
 
@@ -564,7 +565,7 @@ static void test_init(void **unused)
 static void test_with_runc(void **unused)
 {
     (void)unused;
-    if (access("/usr/sbin/runc", X_OK) < 0)
+    if (access("/usr/sbin/runc", X_OK) < 0 && access("/usr/bin/runc", X_OK) < 0)
         skip();
     runtime_close(rt);
     rt = open_runtime("runc");
@@ -642,9 +643,7 @@ int main(int argc, char **argv)
     };
     if (argc == 3) /* exec_test only PATTERN */
         cmocka_set_test_filter(argv[2]);
-    if (geteuid() != 0 || access("/bin/busybox", X_OK) < 0) {
-        print_message("skipped: needs root and busybox\n");
+    if (obstacle_reported())
         return 0;
-    }
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

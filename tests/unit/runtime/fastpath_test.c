@@ -13,6 +13,7 @@
 #include "runtime/net/fastpath/flow_programs.h"
 #include "runtime/net/netdev.h"
 #include "runtime/net/netplan.h"
+#include "tests/unit/obstacle.h"
 
 #include <arpa/inet.h>
 #include <linux/if_ether.h>
@@ -269,7 +270,7 @@ static struct flow_programs *load(struct connection *c)
 {
     struct flow_programs *programs = NULL;
     struct err err;
-    if (geteuid() != 0)
+    if (obstacle_reported())
         skip();
     if (flow_programs_new(&programs, &err) < 0)
         fail_msg("%s", err.msg);

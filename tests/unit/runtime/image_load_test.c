@@ -10,6 +10,7 @@
 #include "runtime/image/image.h"
 #include "runtime/image/index/index.h"
 #include "tar_maker.h"
+#include "tests/unit/obstacle.h"
 
 #include <dirent.h>
 #include <limits.h>
@@ -1057,9 +1058,7 @@ int main(void)
         T(many_may_load_at_once),
         T(a_missing_program_is_named),
     };
-    if (geteuid() != 0) {
-        puts("image_load_test: skipped: unpacking takes root");
+    if (obstacle_reported())
         return 0;
-    }
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

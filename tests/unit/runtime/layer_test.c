@@ -7,6 +7,7 @@
 #include "base/fs/file.h"
 #include "runtime/image_helper/unpack/layer.h"
 #include "tar_maker.h"
+#include "tests/unit/obstacle.h"
 
 #include <fcntl.h>
 #include <setjmp.h>
@@ -680,9 +681,7 @@ int main(void)
         T(other_bytes_in_names_are_kept),
         T(garbled_layers_do_no_harm),
     };
-    if (geteuid() != 0) {
-        puts("layer_test: skipped: layers hold files of many owners, which takes root");
+    if (obstacle_reported())
         return 0;
-    }
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
 #include "runtime/net/net_config_watch.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netname.h"
+#include "tests/unit/obstacle.h"
 
 #include <libmnl/libmnl.h>
 #include <linux/fib_rules.h>
@@ -106,10 +107,8 @@ static int begin(void **state)
 
 int main(void)
 {
-    if (geteuid() != 0) {
-        puts("skipped: needs root, for a network namespace");
+    if (obstacle_reported())
         return 0;
-    }
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_what_we_do_is_no_disturbance),
         cmocka_unit_test(test_a_rule_taken_away_is_heard_of),

@@ -8,6 +8,7 @@
 #include "runtime/container/lifecycle/freeze.h"
 #include "runtime/container/lifecycle/update.h"
 #include "runtime/container/pid_namespace_holder.h"
+#include "tests/unit/obstacle.h"
 
 static char pod_group[96];
 static const char *oci; /* NULL: the default OCI runtime */
@@ -345,10 +346,8 @@ int main(void)
         TEST(bad_options_are_refused),
         TEST(other_containers_store_nothing_of_it),
     };
-    if (geteuid() != 0 || access("/bin/busybox", X_OK) < 0) {
-        print_message("skipped: needs root and busybox\n");
+    if (obstacle_reported())
         return 0;
-    }
     find_programs();
     int failed = cmocka_run_group_tests(tests, set_up, tear_down);
     if (system("command -v runc >/dev/null") == 0)

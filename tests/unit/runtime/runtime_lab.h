@@ -17,6 +17,7 @@
 #include "runtime/container/container.h"
 #include "runtime/image/image.h"
 #include "runtime/runtime.h"
+#include "tests/unit/obstacle.h"
 #include "tests/unit/texts.h"
 
 #include <setjmp.h>
@@ -52,10 +53,7 @@ static inline bool lab_can_run(void)
     char *end = strstr(self, "/tests/unit/");
     check(end);
     snprintf(lab_programs, sizeof(lab_programs), "%.*s/bin", (int)(end - self), self);
-    if (geteuid() == 0 && access("/bin/busybox", X_OK) == 0)
-        return true;
-    print_message("skipped: needs root and busybox\n");
-    return false;
+    return !obstacle_reported();
 }
 
 static inline void lab_command(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
@@ -86,12 +84,12 @@ static inline void lab_load_image(void)
 {
     cleanup_free char *dir = str_printf("%s/image", lab_root);
     lab_command("mkdir -p %s && cd %s && mkdir -p fs/bin fs/tmp fs/etc fs/root fs/home/web && "
-                "cp /bin/busybox fs/bin/ && fs/bin/busybox --install -s fs/bin && "
+                "cp \"$(command -v busybox)\" fs/bin/ && fs/bin/busybox --install -s fs/bin && "
                 "for f in fs/bin/*; do [ -L $f ] && ln -sf busybox $f; done; "
                 "echo root:x:0:0::/root:/bin/sh >fs/etc/passwd && "
                 "echo web:x:1000:1000::/home/web:/bin/sh >>fs/etc/passwd && "
                 "printf 'root:x:0:\\nweb:x:1000:\\nmedia:x:44:\\n' >fs/etc/group && "
-                "chown 1000:1000 fs/home/web && cp /bin/busybox fs/bin/suid && "
+                "chown 1000:1000 fs/home/web && cp fs/bin/busybox fs/bin/suid && "
                 "chmod 4755 fs/bin/suid && tar -C fs -cf layer.tar .",
                 dir, dir);
     cleanup_free char *layer = str_printf("%s/layer.tar", dir);

@@ -7,6 +7,7 @@
 #include "runtime/container/lifecycle/state.h"
 #include "runtime/container/mounts/mount_owner.h"
 #include "runtime/container/mounts/scratch_directory.h"
+#include "tests/unit/obstacle.h"
 
 static void start_step(const char *id, int64_t run, int64_t step, const char *script,
                        struct container_mount *mount)
@@ -175,10 +176,8 @@ int main(void)
         cmocka_unit_test(an_owner_is_set_only_where_it_overrules_nobody),
         cmocka_unit_test(an_owner_is_not_set_through_a_link),
     };
-    if (geteuid() != 0 || access("/bin/busybox", X_OK) < 0) {
-        print_message("skipped: needs root and busybox\n");
+    if (obstacle_reported())
         return 0;
-    }
     find_programs();
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

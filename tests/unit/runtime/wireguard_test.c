@@ -15,6 +15,7 @@
 #include "runtime/net/netname.h"
 #include "runtime/net/network.h"
 #include "runtime/net/wireguard/device.h"
+#include "tests/unit/obstacle.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -437,10 +438,8 @@ int main(void)
         device_test(test_clearing_the_network_leaves_nothing),
         device_test(test_a_link_of_another_kind_is_left_alone),
     };
-    if (geteuid() != 0) {
-        puts("skipped: needs root, for network namespaces");
+    if (obstacle_reported())
         return 0;
-    }
     check(mkdtemp(directory));
     snprintf(cgroup, sizeof(cgroup), "/wherry-wireguard-test-%d", getpid());
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "runtime/net/tcp_connections.h"
+#include "tests/unit/obstacle.h"
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
@@ -89,10 +90,8 @@ static int enter_network(void **state)
 
 int main(void)
 {
-    if (geteuid() != 0) {
-        puts("skipped: needs root, for a network namespace");
+    if (obstacle_reported())
         return 0;
-    }
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_answered_request_of_several_segments_is_done),
         cmocka_unit_test(a_request_right_after_a_response_is_under_way),
