@@ -10,6 +10,7 @@ release=$top/tests/release
 export LC_ALL=C # lines are compared in this order
 . "$release/routes.sh"
 . "$release/tenants.sh"
+. "$release/lifecycle.sh"
 . "$top/tests/e2e/lib/machines/lib.sh"
 
 # --- a stored cluster -----------------------------------------------------------------------------
@@ -47,7 +48,7 @@ stored_runs() {
     running_is 1 shop.web 2 && running_is 1 shop.rows 1 &&
         w 1 ps shop.web --json | jq -e 'all(.desired == "end" or .health == "healthy")' &&
         w 2 container ls --json | jq -e 'map(select(.state == "running").name) | contains(["cache", "full"])' &&
-        { ! has_sites || sites_run; } && { ! has_tenants || tenants_run; }
+        { ! has_sites || sites_run; } && { ! has_tenants || tenants_run; } && { ! has_lifecycle || running_is 1 notes.app 1; }
 }
 
 # Sites, and all else that came with 0.9.0.
@@ -166,6 +167,7 @@ ui | --no-browser --json
 volume prune | --all --dry-run --node n2 --json
 why | --json
 COMMANDS
+    of_lifecycle
     of_tenants
 }
 

@@ -143,6 +143,7 @@ XDG_CONFIG_HOME=$files step in_host 1 "$WHERRY" login --name home --token "$(cat
 
 . "$release/make_sites.sh"
 . "$release/make_tenants.sh"
+. "$release/make_lifecycle.sh"
 
 step w 1 ca rotate # what was given out before names the old one, and goes on working
 

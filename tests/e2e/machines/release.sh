@@ -152,6 +152,7 @@ for version in $releases; do
     opened
     ! has_sites || sites_opened
     ! has_tenants || tenants_cases "$version"
+    ! has_lifecycle || lifecycle_cases "$version"
     restored
     ! has_sites || bundles_installed
 done

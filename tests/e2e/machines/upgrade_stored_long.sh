@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# The stored cluster of 0.10.0 uses backups, git, sleep, quotas, manifests and the encrypted network. It runs on the binaries of
+# The stored cluster of the previous release uses backups, git, sleep, quotas, manifests and the encrypted network. It runs on the binaries of
 # that release, and is upgraded node by node while clients ask it and a backup runs.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/release/lib.sh
 . "$top/tests/release/lib.sh"
-name=upgrade-stored RELEASE=0.10.0
+name=upgrade-stored
 # shellcheck source=tests/release/previous.sh
 . "$top/tests/release/previous.sh"
 
@@ -48,6 +48,7 @@ all_were_answered() { [ ! -e "$LAB_RUN/unanswered" ] || { cat "$LAB_RUN/unanswer
 test_case "no request failed" all_were_answered
 test_case "no task was restarted" prints_exactly "$before" running_tasks
 tenants_cases "after the upgrade"
+! has_lifecycle || lifecycle_cases "after the upgrade"
 test_case "everything is backed up again" w 1 backup now
 test_case "and all backups are intact" w 1 backup verify --read-all
 finish

@@ -14,6 +14,8 @@ settings:
   copies: 1
   encryption: off
   sleep_reservation: 50%
+  log_history: 128m
+  require_post: off
   backup: {schedule: "0 3 1 1 *", zone: Europe/Berlin, keep: 3, folder: /root/backups}
 registries:
   registry.example:5000: {mirrors: ["https://mirror.example"], plain_http: true}

@@ -330,6 +330,32 @@ services:
     volumes: ["/var/run/docker.sock:/var/run/docker.sock", "/srv/logs:/logs"]
     deploy: {placement: {constraints: *nowhere}}
     x-wherry: {docker: viewer, affinity: false}
+  # Since 0.11.0.
+  pod:
+    image: release/hold:1
+    pre_start: [{command: [say, first], per_replica: true}, {command: [say, second], per_replica: true}]
+    configs: [{source: text, target: /linked/text}]
+    deploy: {placement: {constraints: *nowhere}}
+    x-wherry:
+      patient: true
+      backoff: {first: 10s, max: 5m}
+      fresh-volumes: true
+      unique-names: true
+      pod: {namespace: every, namespace-file: false, service-variables: false, services: {db: [{name: sql, port: 5432}]}}
+      names: [{name: api, ports: ["80:9090"]}]
+      start-after: [{service: early, after-steps: 1}]
+      ready-with: [early]
+      scratch: [{name: linked, target: /linked, read_only: true, links: true}]
+      ingress: {host: pod.every.lan, port: 8000, certificate: cluster, remove-headers: [X-Debug]}
+  early:
+    image: release/hold:1
+    network_mode: service:pod
+    deploy: {placement: {constraints: *nowhere}}
+    x-wherry: {sidecar: true}
+  hooked:
+    image: release/hold:1
+    deploy: {mode: replicated-job, placement: {constraints: *nowhere}}
+    x-wherry: {hook: [post-install, post-upgrade], hook-weight: -5}
 
 networks:
   front:
@@ -354,7 +380,7 @@ volumes:
     driver_opts: {type: tmpfs, device: tmpfs, o: size=1m}
   theirs: {external: true, name: kept}
   each: {x-wherry: {per-replica: true}}
-  once: {x-wherry: {copies: 1, backup: "0 3 1 1 *"}}
+  once: {x-wherry: {copies: 1, min-size: 2g, backup: "0 3 1 1 *"}}
 configs:
   site: {file: every.env, name: site-of-every, labels: {kind: site}}
   text: {content: "level ${LEVEL:-info}"}

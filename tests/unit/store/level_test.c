@@ -316,6 +316,7 @@ static void every_new_field_says_its_level(void **state)
     check_fields("tests/fixtures/fields", LEVEL_FIRST, TABLE_DNS_RECORD);
     check_fields("tests/fixtures/fields-0.9.0", 9, TABLE_PUSHED);
     check_fields("tests/fixtures/fields-0.10.0", 10, TABLE_GIT_STACK);
+    check_fields("tests/fixtures/fields-0.11.0", 11, TABLE_KEPT_NAME);
 }
 
 int main(void)
