@@ -56,6 +56,7 @@ struct network_memory {
     char port[FOREIGN_TEXT];    /* what lets other members connect; "": nothing is needed */
     bool zones;                 /* they refuse what comes by plain routes */
     struct legacy_table legacy[2];
+    struct iptables_report reports[2], legacy_reports[2]; /* for IPv4 and IPv6 */
     struct net_neighbor *machines; /* of our link, also those that the kernel forgot since */
     size_t machines_n;
 };
@@ -305,6 +306,11 @@ static void warn(struct network_memory *memory, const struct err *err)
     memory->looked = false; /* again the next time */
 }
 
+static bool refuses_plain_routes(const struct network_memory *memory)
+{
+    return memory->zones || memory->reports[0].guards_link || memory->legacy_reports[0].guards_link;
+}
+
 /* Rules of others were changed, perhaps, since we looked. What cannot be opened is told, and holds
  * up nothing. */
 static int look_at_foreign(struct apply *apply, struct err *err)
@@ -317,8 +323,9 @@ static int look_at_foreign(struct apply *apply, struct err *err)
     int rc = nft_generation(apply->filter, &generation, err);
     if (rc < 0)
         return rc;
-    bool due = !memory->looked || memory->looked_generation != generation ||
-               memory->looked_six != apply->plan.six || memory->looked_mesh_port != mesh_port;
+    bool due = !memory->looked || memory->reports[0].unfinished ||
+               memory->looked_generation != generation || memory->looked_six != apply->plan.six ||
+               memory->looked_mesh_port != mesh_port;
     /* Our own changes cannot be told from those that others make meanwhile, so scan again until
      * there are none. */
     for (int scans = 0; due && scans < SCANS_MAX; scans++) {
@@ -330,7 +337,7 @@ static int look_at_foreign(struct apply *apply, struct err *err)
         memory->zones = foreign.firewalld;
         memory->looked = true;
         memory->looked_six = apply->plan.six;
-        if (other_firewalls_open(&foreign, &why) < 0)
+        if (other_firewalls_open(&foreign, &apply->plan, memory->reports, &why) < 0)
             warn(memory, &why);
         other_firewalls_set_mesh(&foreign, mesh_port, memory->mesh);
         memory->looked_mesh_port = mesh_port;
@@ -340,12 +347,17 @@ static int look_at_foreign(struct apply *apply, struct err *err)
         generation = memory->looked_generation;
     }
     /* These tables have no generation. */
-    if (iptables_legacy_open(memory->legacy, apply->plan.six, mesh_port, &why) < 0)
+    if (iptables_legacy_open(memory->legacy, &apply->plan, memory->legacy_reports, &why) < 0)
         warn(memory, &why);
     if (!memory->port[0] && iptables_legacy_guards_port())
         str_fill(memory->port, sizeof(memory->port),
                  "iptables-legacy -I INPUT -p tcp --dport 7400 -j ACCEPT");
-    return 0;
+    if (!apply->plan.linked || apply->plan.link.refuses == refuses_plain_routes(memory))
+        return 0;
+    /* The second synchronization must not hide that the first one replaced the table. */
+    memory->unpruned |= memory->last.replaced;
+    apply->plan.link.refuses = refuses_plain_routes(memory);
+    return sync_rules(apply, err);
 }
 
 /* Connections can lead the wrong way only after certain changes. To look
@@ -498,7 +510,7 @@ static int begin(struct apply *apply, const struct network_state *state,
     if (rc < 0)
         return rc;
     *ret_link = find_link(apply, state, &link);
-    link.refuses = apply->memory->zones;
+    link.refuses = refuses_plain_routes(apply->memory);
     if (*ret_link && (rc = find_machines(apply, state, &link, err)) < 0)
         return rc;
     return netplan_init(&apply->plan, state, &link, err);
@@ -570,6 +582,12 @@ struct egress_filter *network_egress(struct network_memory *memory)
 
 const char *network_warning(const struct network_memory *memory)
 {
+    for (int six = 0; six < 2 && !*memory->warning; six++) {
+        if (*memory->reports[six].advice)
+            return memory->reports[six].advice;
+        if (*memory->legacy_reports[six].advice)
+            return memory->legacy_reports[six].advice;
+    }
     return memory->warning;
 }
 

@@ -6,7 +6,8 @@
  * Docker, we make the chain accept the traffic that our table filters: packets from and to our
  * devices, and the tunnel's own packets. Our rules have the comment "wherry". They go after the
  * user's rules for specific packets, and before the catch-all rules, such as those that log and
- * reject at the end of ufw's chains. Docker has the chain DOCKER-USER for other programs' rules
+ * reject at the end of ufw's chains. They move behind rules that are appended later. Docker's rules
+ * come first as well, and with them the user's in DOCKER-USER
  * (docs.docker.com/engine/network/packet-filtering-firewalls).
  *
  * All changes are made by running iptables, because nothing else should write its rules. It has an
@@ -23,15 +24,26 @@
 #include <stdint.h>
 
 struct err;
+struct netplan;
 
 struct iptables_kind {
     bool legacy; /* use iptables-legacy, not the nftables variant */
     bool six;    /* IPv6, not IPv4 */
 };
 
-/* Add our missing rules to the chains of the table "filter" that drop by default. ERR_UNSUPPORTED
- * if iptables is not installed. If no rule is missing, the call runs only one process. */
-int iptables_open(struct iptables_kind kind, struct err *err);
+/* What the user's rules in one table mean for us. Zero it, and keep it from call to call. */
+struct iptables_report {
+    char advice[512];   /* which rule drops the cluster's own traffic, and what to do; or "" */
+    bool guards_link;   /* rules against strangers would also hit plain routes, so use the tunnel */
+    int64_t guarded_ms; /* when that was first seen */
+    bool unfinished;    /* another call is needed later, even if the table does not change */
+};
+
+/* Put our rules in their place in the chains of the table "filter" that drop by default or have
+ * Docker's rules, and update @report. Returns ERR_UNSUPPORTED if iptables is not installed. If
+ * nothing is to be changed, the call runs only one process. */
+int iptables_open(struct iptables_kind kind, const struct netplan *plan,
+                  struct iptables_report *report, struct err *err);
 
 /* Like iptables_open(), but add the rules for the WireGuard device and its UDP @port, with the
  * comment "wherry1". If @port is 0, remove these rules. */

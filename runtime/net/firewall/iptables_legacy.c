@@ -5,6 +5,8 @@
 #include "base/fs/file.h"
 #include "runtime/net/firewall/iptables.h"
 #include "runtime/net/netname.h"
+#include "runtime/net/netplan.h"
+#include "runtime/net/network.h"
 
 #include <linux/netfilter.h>
 #include <linux/netfilter_ipv4/ip_tables.h>
@@ -59,6 +61,24 @@ static bool policy_drops(const char *rules, size_t size, size_t offset, bool six
     return target.target.u.user.name[0] == '\0' && target.verdict == -NF_DROP - 1;
 }
 
+/* A rule that has moved changes neither the table's size nor its number of rules. */
+static void digest_rules(const char *rules, size_t size, bool six, unsigned char out[DIGEST_BYTES])
+{
+    const size_t head = six ? sizeof(struct ip6t_entry) : sizeof(struct ipt_entry);
+    const size_t next_at =
+        six ? offsetof(struct ip6t_entry, next_offset) : offsetof(struct ipt_entry, next_offset);
+    struct digest *digest = digest_new();
+    uint16_t len = 0;
+    for (size_t at = 0; size - at >= head; at += len) {
+        memcpy(&len, rules + at + next_at, sizeof(len));
+        if (len < head || len > size - at)
+            break;
+        digest_update(digest, rules + at, next_at); /* the counters follow */
+        digest_update(digest, rules + at + head, len - head);
+    }
+    digest_final(digest, out);
+}
+
 /* One call serves both tables: the level says which. */
 _Static_assert((int)IPT_SO_GET_INFO == IP6T_SO_GET_INFO &&
                    (int)IPT_SO_GET_ENTRIES == IP6T_SO_GET_ENTRIES,
@@ -87,37 +107,43 @@ static struct legacy_table read_table(bool six, bool *input)
         *input = policy_drops(rules, info.size, info.underflow[NF_INET_LOCAL_IN], six);
         found = (struct legacy_table){
             .size = info.size,
-            .rules = info.num_entries,
             .drops = *input || policy_drops(rules, info.size, info.underflow[NF_INET_FORWARD], six),
             .port = memmem(rules, info.size, ports, sizeof(ports)) != NULL,
             .mesh = memmem(rules, info.size, NETNAME_MESH, strlen(NETNAME_MESH)) != NULL,
             .known = memmem(rules, info.size, NETNAME_TUNNEL, strlen(NETNAME_TUNNEL)) != NULL};
+        digest_rules(rules, info.size, six, found.digest);
     }
     free(table);
     return found;
 }
 
-static int open_table(struct legacy_table *last, bool six, bool containers, uint16_t mesh_port,
-                      struct err *err)
+static int open_table(struct legacy_table *last, bool six, const struct netplan *plan,
+                      struct iptables_report *report, struct err *err)
 {
+    const bool containers = !six || plan->six;
+    const uint16_t mesh_port = plan->state->mesh_port;
+    const size_t plan_size = plan->peers_n + plan->ranges_n;
     const struct iptables_kind kind = {.legacy = true, .six = six};
     bool input;
     struct legacy_table now = read_table(six, &input);
-    if (now.size == last->size && now.rules == last->rules && now.drops == last->drops &&
-        containers == last->containers && mesh_port == last->mesh_port)
+    if (memcmp(now.digest, last->digest, sizeof(now.digest)) == 0 && !report->unfinished &&
+        plan_size == last->plan_size && containers == last->containers &&
+        mesh_port == last->mesh_port)
         return 0;
-    int rc = now.size && containers ? iptables_open(kind, err) : 0;
+    int rc = now.size && containers ? iptables_open(kind, plan, report, err) : 0;
     if (rc == 0 && now.size && (mesh_port || now.mesh))
         rc = iptables_set_mesh(kind, mesh_port, err);
-    now = read_table(six, &input);
-    if (containers && now.drops &&
-        !now.known) /* the program may be missing, or of the other kind */
+    /* What we remember is the table from before, so a change that others made meanwhile is seen. */
+    const struct legacy_table after = read_table(six, &input);
+    if (containers && after.drops &&
+        !after.known) /* the program may be missing, or of the other kind */
         return err_set(err, ERR_UNSUPPORTED,
                        "legacy %s rules drop container traffic, and %s-legacy is not installed to "
                        "allow it; install iptables or remove the rules",
                        six ? "ip6tables" : "iptables", six ? "ip6tables" : "iptables");
     if (!containers) /* only WireGuard's port: a missing handshake is reported by itself */
         rc = 0;
+    now.plan_size = plan_size;
     now.containers = containers;
     now.mesh_port = mesh_port;
     if (rc == 0)
@@ -125,12 +151,14 @@ static int open_table(struct legacy_table *last, bool six, bool containers, uint
     return rc;
 }
 
-int iptables_legacy_open(struct legacy_table tables[2], bool six, uint16_t mesh_port,
-                         struct err *err)
+int iptables_legacy_open(struct legacy_table tables[2], const struct netplan *plan,
+                         struct iptables_report reports[2], struct err *err)
 {
-    int rc = open_table(&tables[0], false, true, mesh_port, err);
-    if (rc == 0 && (six || mesh_port || tables[1].mesh_port))
-        rc = open_table(&tables[1], true, six, mesh_port, err);
+    int rc = open_table(&tables[0], false, plan, &reports[0], err);
+    if (!plan->six)
+        reports[1] = (struct iptables_report){0};
+    if (rc == 0 && (plan->six || plan->state->mesh_port || tables[1].mesh_port))
+        rc = open_table(&tables[1], true, plan, &reports[1], err);
     return rc;
 }
 

@@ -12,6 +12,9 @@
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_IPTABLES_LEGACY_H
 #define WHERRY_RUNTIME_NET_FIREWALL_IPTABLES_LEGACY_H
 
+#include "base/digest.h"
+#include "runtime/net/firewall/iptables.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -19,20 +22,24 @@ struct err;
 
 /* The state of a "filter" table when it was last read. Initialize it with zeros. */
 struct legacy_table {
-    uint32_t size, rules; /* the table's size in bytes, and its number of rules */
-    bool drops;           /* the policy of INPUT or FORWARD is DROP */
-    bool port;            /* a rule names the cluster port (7400) */
-    bool mesh;            /* a rule names the WireGuard device */
-    bool known;           /* a rule names our VXLAN device */
-    bool containers;      /* our rules for containers were added */
-    uint16_t mesh_port;   /* the port in our rules for WireGuard */
+    unsigned char digest[DIGEST_BYTES]; /* of its rules, without their counters */
+    uint32_t size;                      /* the table's size in bytes */
+    size_t plan_size;                   /* the number of peers and ranges that were judged */
+    bool drops;                         /* the policy of INPUT or FORWARD is DROP */
+    bool port;                          /* a rule names the cluster port (7400) */
+    bool mesh;                          /* a rule names the WireGuard device */
+    bool known;                         /* a rule names our VXLAN device */
+    bool containers;                    /* our rules for containers were added */
+    uint16_t mesh_port;                 /* the port in our rules for WireGuard */
 };
 
-/* Add our rules (iptables.h) to the IPv4 table (@tables[0]) and, with @six, to the IPv6 table
- * (@tables[1]). A table that has not changed since the last call is skipped. Both tables also get
- * the WireGuard rules for @mesh_port, as with iptables_set_mesh(). */
-int iptables_legacy_open(struct legacy_table tables[2], bool six, uint16_t mesh_port,
-                         struct err *err);
+/* Add our rules (iptables.h) to the IPv4 table (@tables[0]) and, if @plan has IPv6, to the IPv6
+ * table
+ * (@tables[1]), and update their @reports. A table that has not changed since the last call is
+ * skipped. Both tables also get the WireGuard rules for the plan's port, as with
+ * iptables_set_mesh(). */
+int iptables_legacy_open(struct legacy_table tables[2], const struct netplan *plan,
+                         struct iptables_report reports[2], struct err *err);
 
 /* Remove our rules. */
 int iptables_legacy_close(struct err *err);

@@ -260,8 +260,10 @@ static void judge_mesh(const struct chain *chain, struct foreign *foreign)
 static void judge(const struct chain *chain, struct foreign *foreign)
 {
     bool six = chain->family == NFPROTO_IPV6;
-    if (is_iptables(chain))
+    if (is_iptables(chain)) {
         foreign->iptables[six] = true;
+        foreign->opened[six] |= chain->known;
+    }
     if (!chain->drops)
         return;
     if (chain->hook == NF_INET_LOCAL_IN && !six) {
@@ -332,12 +334,19 @@ static void close_zone(void)
     process_run(argv, NULL, TIMEOUT_MS, OUTPUT_MAX, &said, &code, &ignored);
 }
 
-int other_firewalls_open(const struct foreign *foreign, struct err *err)
+int other_firewalls_open(const struct foreign *foreign, const struct netplan *plan,
+                         struct iptables_report reports[2], struct err *err)
 {
     int rc = 0;
-    for (int six = 0; rc == 0 && six < 2; six++)
-        if (foreign->drops[six])
-            rc = iptables_open((struct iptables_kind){.six = six}, err);
+    for (int six = 0; rc == 0 && six < 2; six++) {
+        if (foreign->drops[six] || foreign->opened[six] ||
+            (foreign->docker && foreign->iptables[six]))
+            rc = iptables_open((struct iptables_kind){.six = six}, plan, &reports[six], err);
+        else
+            reports[six] = (struct iptables_report){0};
+        if (rc == ERR_UNSUPPORTED && !foreign->drops[six])
+            rc = 0;
+    }
     return rc == 0 && foreign->zoneless ? open_zone(err) : rc;
 }
 
@@ -357,7 +366,7 @@ void other_firewalls_set_mesh(const struct foreign *foreign, uint16_t port, char
     struct err ignored;
     out[0] = '\0';
     for (int six = 0; six < 2; six++)
-        if ((port ? foreign->mesh_drops : foreign->mesh_rules)[six] &&
+        if ((foreign->mesh_rules[six] || (port && foreign->mesh_drops[six])) &&
             iptables_set_mesh((struct iptables_kind){.six = six}, port, &ignored) < 0 && port &&
             !six && foreign->guards && !foreign->mesh_rules[0])
             str_fill(out, FOREIGN_TEXT, "iptables -I INPUT -i " NETNAME_MESH " -j ACCEPT");

@@ -19,6 +19,8 @@
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_OTHER_FIREWALLS_H
 #define WHERRY_RUNTIME_NET_FIREWALL_OTHER_FIREWALLS_H
 
+#include "runtime/net/firewall/iptables.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -34,6 +36,7 @@ enum {
 struct foreign {
     bool iptables[2];  /* iptables has an INPUT or FORWARD chain */
     bool drops[2];     /* one of those chains drops by default */
+    bool opened[2];    /* one of those chains has our rules */
     bool docker;       /* Docker's chain DOCKER-USER exists */
     bool ufw;          /* ufw's chains exist */
     bool firewalld;    /* firewalld is active */
@@ -53,8 +56,10 @@ struct foreign {
  * chains. @nl is a netfilter socket. */
 int other_firewalls_scan(struct netlink *nl, bool six, struct foreign *ret, struct err *err);
 
-/* Open iptables and firewalld for our packets. Fails if their tool is missing or fails. */
-int other_firewalls_open(const struct foreign *foreign, struct err *err);
+/* Open iptables and firewalld for our packets, and update the @reports on iptables. Fails if their
+ * tool is missing or fails. */
+int other_firewalls_open(const struct foreign *foreign, const struct netplan *plan,
+                         struct iptables_report reports[2], struct err *err);
 
 /* Open iptables and firewalld for the WireGuard device and its UDP @port. If @port is 0, remove the
  * iptables rules again. Sets @out to a command that the administrator must still run to let the

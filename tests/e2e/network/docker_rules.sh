@@ -27,18 +27,19 @@ by_port() { curl -fs -m 3 "http://$address:8080/" >/dev/null; }
 inside() { w 1 exec app.client timeout 3 wget -q -O /dev/null http://web/; }
 works() { by_port && inside; }
 broken() { ! by_port && ! inside; }
-# As dockerd does when it starts (27.3): it drops what is forwarded, but for its own.
+# As dockerd does when it starts (28): it drops what is forwarded, but for its own.
 docker_rules() {
     local t="in_host $1 iptables -w 5"
     $t -P FORWARD DROP
-    $t -N DOCKER-USER && $t -A DOCKER-USER -j RETURN
-    $t -N DOCKER
+    $t -N DOCKER-USER && $t -N DOCKER-FORWARD
+    $t -N DOCKER && $t -A DOCKER ! -i docker0 -o docker0 -j DROP
+    $t -I FORWARD -j DOCKER-FORWARD
     $t -I FORWARD -j DOCKER-USER
-    $t -A FORWARD -o docker0 -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
-    $t -A FORWARD -o docker0 -j DOCKER
+    $t -A DOCKER-FORWARD -o docker0 -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
+    $t -A DOCKER-FORWARD -o docker0 -j DOCKER
     $t -t nat -A POSTROUTING -s 172.17.0.0/16 ! -o docker0 -j MASQUERADE
 }
-opened() { [ "$(in_host "$1" iptables -S DOCKER-USER | grep -c -- '-j ACCEPT')" = 4 ]; }
+opened() { [ "$(in_host "$1" iptables -S FORWARD | tail -4 | grep -c -- '--comment wherry -j ACCEPT')" = 4 ]; }
 
 test_case "deploy" w 1 deploy -f "$file"
 test_case "it works" wait_for 20 "both ways" works
@@ -66,6 +67,8 @@ ufw_on 2 route delete deny proto tcp to any port 80 >/dev/null
 ufw_on 2 reload >/dev/null
 in_order() { in_host 2 iptables -S FORWARD | grep -E 'ufw-before-forward|comment wherry' | head -1 | grep -q ufw; }
 test_case "also when ufw made its rules anew" wait_for 30 "its rules first" in_order
+in_host 2 iptables -A FORWARD -p tcp --dport 80 -j DROP
+test_case "a rule that is appended behind ufw's applies" soon exits 28 by_port
 for n in 1 2; do
     ufw_on $n disable >/dev/null
     in_host $n nft delete table ip filter
@@ -81,12 +84,11 @@ in_host 2 nft delete table inet shut
 test_case "then all is well again" wait_for 30 "all is well" well 1
 for n in 1 2; do docker_rules $n; done
 test_case "Docker's rules are there" in_host 1 iptables -S DOCKER-USER
-test_case "ours are put beside them, where it leaves room" wait_for 30 "both" opened 1
+test_case "ours are put behind them" wait_for 30 "both" opened 1
 test_case "on each member" wait_for 30 "both" opened 2
 test_case "all works" wait_for 10 "both ways" works
 test_case "once, not again and again" opened 1
-# dockerd restarts and makes its chains anew.
-in_host 1 iptables -F DOCKER-USER
+in_host 1 iptables -F
 test_case "also when they were flushed" wait_for 30 "opened" opened 1
 
 # The same of IPv6 (Docker from 27 on), when a network has it.
@@ -96,8 +98,8 @@ docker_rules6() {
     $t -N DOCKER-USER && $t -A DOCKER-USER -j RETURN
     $t -I FORWARD -j DOCKER-USER
 }
-opened6() { [ "$(in_host "$1" ip6tables -S DOCKER-USER | grep -c -- '-j ACCEPT')" = 4 ]; }
-closed6() { [ "$(in_host "$1" ip6tables -S DOCKER-USER | grep -c -- '-j ACCEPT')" = 0 ]; }
+opened6() { [ "$(in_host "$1" ip6tables -S FORWARD | tail -4 | grep -c -- '--comment wherry -j ACCEPT')" = 4 ]; }
+closed6() { [ "$(in_host "$1" ip6tables -S FORWARD | tail -4 | grep -c -- '--comment wherry -j ACCEPT')" = 0 ]; }
 web6() { w 1 network inspect app_default | jq -r '.[0].members[] | select(.name == "app.web.1") | .address6'; }
 inside6() { w 1 exec app.client ping -c 1 -W 2 "$(web6)"; }
 for n in 1 2; do docker_rules6 $n; done
@@ -108,6 +110,9 @@ test_case "a network with IPv6" w 1 deploy -f "$file"
 test_case "they are opened, too" wait_for 30 "opened" opened6 1
 test_case "on each member" wait_for 30 "opened" opened6 2
 test_case "it works" wait_for 20 "an answer" inside6
+in_host 1 ip6tables -A FORWARD -p ipv6-icmp -j DROP
+test_case "a rule that the owner appends applies to IPv6" soon says '100% packet loss' inside6
+in_host 1 ip6tables -D FORWARD -p ipv6-icmp -j DROP
 
 # All of the rules are flushed by somebody.
 in_host 2 nft flush ruleset

@@ -30,7 +30,9 @@ TOML
     wait_for 30 Docker docker ps
 }
 
+dockerd_stop() { kill "$(cat "$LAB_RUN/docker.pid")" && wait "$engine"; }
+
 end() {
-    kill "$(cat "$LAB_RUN/docker.pid")" && wait "$engine"
+    dockerd_stop
     finish
 }
