@@ -202,6 +202,8 @@ struct err;
     X(TOKEN_EXPIRING, "token_expiring")                                                            \
     X(STATE_FROM_FUTURE, "state_from_future")                                                      \
     X(CLOCK_SKEW, "clock_skew")                                                                    \
+    X(DOCKER_COPY_RUNNING, "docker_copy_running")                                                  \
+    X(DOCKER_COPY_RESTARTS, "docker_copy_restarts")                                                \
     X(CLOCK_NOT_SET, "clock_not_set")                                                              \
     X(NODE_DOWN, "node_down")                                                                      \
     X(NODE_UNREACHABLE, "node_unreachable")                                                        \

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "node/api/api.h"
 #include "node/api/callers.h"
+#include "node/api/cluster/docker_copies.h"
 #include "node/automation/autoscale/autoscaler.h"
 #include "node/automation/git/gitops.h"
 #include "node/automation/update/updater.h"
@@ -214,6 +215,7 @@ static const struct part {
     {STAGE_NODE, NO_WITNESS, .start = watch_records_start},
     {STAGE_NODE, NO_WITNESS, .start = watch_mounts_start},
     {STAGE_NODE, NO_WITNESS, .start = watch_paths_start},
+    {STAGE_NODE, NO_WITNESS, .start = docker_copies_start},
     {STAGE_NODE, NO_WITNESS, .start = lease_start},
     {STAGE_NODE, NO_WITNESS, .start = copies_start},
     {STAGE_NODE, NO_WITNESS, .start = disk_watch_start},

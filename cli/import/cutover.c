@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Switches an imported stack over from Docker to the cluster, and back if that fails. */
 #include "base/base.h"
+#include "base/fs/file.h"
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/import/external_commands.h"
@@ -48,6 +49,27 @@ static int turn_service(const json_t *service, enum turn turn, struct err *err)
     return replicas ? run_or_tell(turn, STEP("docker", "service", "scale", "-d", scale), err) : 0;
 }
 
+/* When Docker starts, a restart policy can bring back even a container that was stopped by hand. */
+static int turn_policy(const json_t *container, enum turn turn, struct err *err)
+{
+    const char *name = inspected_text(container, "Name");
+    const char *policy = inspected_text(container, "HostConfig/RestartPolicy/Name");
+    json_int_t retries =
+        json_integer_value(inspected_get(container, "HostConfig/RestartPolicy/MaximumRetryCount"));
+    struct err ignored;
+    if (!*policy || str_equal(policy, "no") ||
+        inspected_get(container, "State/Dead") == json_true())
+        return 0;
+    cleanup_free char *option = turn == TURN_OFF ? str_copy("--restart=no")
+                                : retries > 0    ? str_printf("--restart=%s:%lld", policy, retries)
+                                                 : str_printf("--restart=%s", policy);
+    int rv = run_or_tell(turn, STEP("docker", "update", option, name + (*name == '/')), err);
+    /* Docker renames its new settings into place, which a power cut could still undo. */
+    if (turn != TURN_TELL && *inspected_text(container, "HostnamePath"))
+        file_sync_parent(inspected_text(container, "HostnamePath"), &ignored);
+    return rv;
+}
+
 static int turn_docker(struct import *im, enum turn turn, struct err *err)
 {
     struct step step = {0};
@@ -60,6 +82,11 @@ static int turn_docker(struct import *im, enum turn turn, struct err *err)
                 rv = err->code;
         return rv;
     }
+    JSON_EACH (item, im->docker.containers)
+        if (str_equal(docker_project_of(item), im->name) && turn_policy(item, turn, err) < 0)
+            rv = err->code;
+    if (rv < 0 && turn == TURN_OFF)
+        return rv;
     import_command_add(&step, STEP("docker", turn == TURN_OFF ? "stop" : "start"));
     /* The oldest first: Compose made them in the order of their dependencies. */
     for (size_t i = json_array_size(im->docker.containers); i-- > 0;) {
@@ -68,8 +95,8 @@ static int turn_docker(struct import *im, enum turn turn, struct err *err)
         if (docker_runs(item) && str_equal(docker_project_of(item), im->name))
             import_command_add(&step, STEP(name + (*name == '/')));
     }
-    if (step.n > 2)
-        rv = run_or_tell(turn, step.words, err);
+    if (step.n > 2 && run_or_tell(turn, step.words, err) < 0)
+        rv = err->code;
     free(step.words);
     return rv;
 }
@@ -150,14 +177,25 @@ static int copy_all(struct import *im, bool volumes, struct err *err)
     return 0;
 }
 
+/* Returns false if the cluster may still run the stack. A refused deploy leaves none to remove. */
+static bool remove_from_cluster(struct import *im)
+{
+    struct err ignored;
+    return import_command_run_quietly(STEP("wherry", "rm", im->project.name), &ignored) == 0 ||
+           import_check_absent(im, &ignored) == 0;
+}
+
 /* The copied volumes stay: a service that did start may have written to them. */
 static int go_back(struct import *im, bool deployed, struct err *err)
 {
     struct err cause = *err, later;
     import_command_on_interrupt(false);
     puts("Rolling back to Docker");
-    if (deployed)
-        import_command_run_quietly(STEP("wherry", "rm", im->project.name), &later);
+    if (deployed && !remove_from_cluster(im))
+        return err_set_from(err, &cause, cause.code,
+                            "%s; the services stay stopped in Docker, because the cluster may "
+                            "still run them: roll back with the commands above",
+                            cause.msg);
     /* An interrupted stop goes on inside Docker, and would end what we start. */
     if (!im->swarm)
         turn_docker(im, TURN_OFF, &later);

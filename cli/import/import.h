@@ -62,14 +62,17 @@ struct import {
 void import_remark(struct import *import, bool loss, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Fail unless the cluster answers that it has no services of the stack. */
+int import_check_absent(struct import *import, struct err *err);
+
 /* Fill in import->plan from the other fields of @import. Returns an error if something makes the
  * import impossible. */
 int import_plan(struct import *import, struct err *err);
 
 /* Carry out the plan: copy everything except the volumes while the services still run in Docker,
- * stop those services, copy the volumes, and run the command @deploy. After a failure or an
- * interruption, the stack is removed from the cluster and the services are started in Docker again.
- */
+ * turn off their restart policies, stop them, copy the volumes, and run the command @deploy. After
+ * a failure or an interruption, the stack is removed from the cluster and the services are started
+ * in Docker again, with their policies. They stay stopped if the stack cannot be removed. */
 int import_cutover(struct import *import, const char *const *deploy, struct err *err);
 
 #endif

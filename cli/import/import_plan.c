@@ -182,10 +182,6 @@ static int add_container(struct import *im, const json_t *container, struct err 
         return 0;
     }
     compare_environment(im, service, container);
-    if (str_equal(inspected_text(container, "HostConfig/RestartPolicy/Name"), "always"))
-        import_remark(im, false,
-                      "Docker restarts containers with 'restart: always' at the next boot: run "
-                      "'docker compose down' before rebooting");
     /* `docker save` changes digests, so an image that is named by one is pulled. */
     struct import_item *image = item_of(&im->plan, IMPORT_IMAGE, service->spec.image);
     if (!image->source && !strchr(image->name, '@')) {
@@ -321,10 +317,9 @@ static void estimate(struct import *im)
             im->plan.items[i].away_ms += shared_ms;
 }
 
-int import_plan(struct import *im, struct err *err)
+int import_check_absent(struct import *im, struct err *err)
 {
     cleanup_of(service_list_reply) struct service_list_reply there = {0};
-    json_t *container;
     if (cli_brief(im->cli, "service.list", &(struct filter_request){0}, &there, err) < 0)
         return err->code;
     for (size_t i = 0; i < there.services_n; i++)
@@ -333,6 +328,14 @@ int import_plan(struct import *im, struct err *err)
                 err, ERR_EXISTS, REASON_STACK_EXISTS, im->project.name,
                 "stack %s already exists in the cluster: run 'wherry rm %s' to remove it",
                 im->project.name, im->project.name);
+    return 0;
+}
+
+int import_plan(struct import *im, struct err *err)
+{
+    json_t *container;
+    if (import_check_absent(im, err) < 0)
+        return err->code;
     /* A Swarm keeps the stopped containers of earlier versions. */
     JSON_EACH (container, im->docker.containers)
         if (str_equal(docker_project_of(container), im->name) &&

@@ -12,6 +12,7 @@
 #include "cluster/pki/identity.h"
 #include "cluster/raft/consensus.h"
 #include "node/api/api.h"
+#include "node/api/cluster/docker_copies.h"
 #include "node/backup/state/backup_schedule.h"
 #include "node/cluster/join/repair.h"
 #include "node/cluster/leader/leader.h"
@@ -555,6 +556,10 @@ void api_health(struct api_call *c, const void *request)
     size_t settled = looks ? sort_settled(d, nodes, n) : 0;
     a->waiting++;
     watch_mounts_refresh(d, on_checked, a);
+    if (!is_scoped(&c->caller)) {
+        a->waiting++;
+        docker_copies_diagnose(d, &a->answers[0].reply, on_checked, a);
+    }
     portcheck_run(d, nodes, settled, on_ports, a);
     record_free_list(&node_type, nodes, n);
 }

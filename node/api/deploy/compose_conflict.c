@@ -21,10 +21,14 @@ static const char *project_of(const struct spec *spec)
                : NULL;
 }
 
-/* A stack calls the service "My.App" of its file "my-app". */
-static bool is_container_of(const struct spec *spec, const char *service)
+static const char *written_name(const struct spec *spec)
 {
-    const char *written = label(spec, "com.docker.compose.service");
+    return label(spec, "com.docker.compose.service");
+}
+
+/* A stack calls the service "My.App" of its file "my-app". */
+static bool is_written_as(const char *written, const char *service)
+{
     for (; *written; written++, service++)
         if (*written != *service &&
             (*written == '.' ? '-' : tolower((unsigned char)*written)) != *service)
@@ -34,7 +38,7 @@ static bool is_container_of(const struct spec *spec, const char *service)
 
 /* The search for the service that a container duplicates. */
 struct service_search {
-    const struct spec *container;
+    const char *written;
     const char *stack;
     char *found; /* owned */
 };
@@ -44,14 +48,13 @@ static void on_service(void *arg, const void *row)
     struct service_search *s = arg;
     const struct service *service = row;
     if (!s->found && !service->removed && str_equal(service->stack, s->stack) &&
-        is_container_of(s->container, service->name))
+        is_written_as(s->written, service->name))
         s->found = str_copy(service->name);
 }
 
-/* The name of the service of @stack that @container duplicates, as a new string; else NULL. */
-static char *find_service(struct store *store, const char *stack, const struct spec *container)
+char *compose_conflict_find_service(struct store *store, const char *stack, const char *written)
 {
-    struct service_search search = {.container = container, .stack = stack};
+    struct service_search search = {.written = written, .stack = stack};
     store_each(store, TABLE_SERVICE, on_service, &search);
     return search.found;
 }
@@ -59,7 +62,8 @@ static char *find_service(struct store *store, const char *stack, const struct s
 int compose_conflict_check_container(struct store *store, const struct spec *spec, struct err *err)
 {
     const char *project = project_of(spec);
-    cleanup_free char *service = project ? find_service(store, project, spec) : NULL;
+    cleanup_free char *service =
+        project ? compose_conflict_find_service(store, project, written_name(spec)) : NULL;
     if (!service)
         return 0;
     return err_set(err, ERR_EXISTS,
@@ -76,7 +80,7 @@ static const char *find_requested(const struct deploy_request *request,
     if (container->removed || !project || !str_equal(project, request->name))
         return NULL;
     for (size_t i = 0; i < request->services_n; i++)
-        if (is_container_of(&container->spec, str_or_empty(request->services[i].name)))
+        if (is_written_as(written_name(&container->spec), str_or_empty(request->services[i].name)))
             return str_or_empty(request->services[i].name);
     return NULL;
 }
@@ -95,7 +99,9 @@ int compose_conflict_check_deploy(struct store *store, const struct deploy_reque
         const char *service = find_requested(request, &containers[i]);
         /* Older releases let both exist, and such a service must remain updatable. */
         cleanup_free char *deployed =
-            service ? find_service(store, request->name, &containers[i].spec) : NULL;
+            service ? compose_conflict_find_service(store, request->name,
+                                                    written_name(&containers[i].spec))
+                    : NULL;
         if (service && !deployed)
             rv = err_set(err, ERR_EXISTS,
                          "cannot deploy %s.%s: Docker Compose has a container for it, and a second "

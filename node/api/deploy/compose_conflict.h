@@ -16,6 +16,10 @@ struct err;
 struct spec;
 struct store;
 
+/* Return the name of the service of @stack that its Compose file calls @written, or NULL if the
+ * cluster has none. The caller frees it. */
+char *compose_conflict_find_service(struct store *store, const char *stack, const char *written);
+
 /* Check the @spec of a container that Docker Compose wants to create. Fails with ERR_EXISTS if a
  * stack with the name of the Compose project already has the same service. The containers of
  * 'docker compose run' are allowed. */

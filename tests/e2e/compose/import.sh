@@ -2,7 +2,15 @@
 # SPDX-License-Identifier: Apache-2.0
 # wherry import beside a real Docker on host 1: a Compose project, then a Swarm's stack.
 . "$(dirname "$0")/../lib.sh"
-begin import 2
+begin import 0
+# Only node 1 has this Docker's settings.
+mkdir "$LAB_RUN"/etc-{1,2}
+echo "{\"data-root\": \"$LAB_DATA/docker\"}" >"$LAB_RUN/etc-1/daemon.json"
+mkdir -p /etc/docker
+host_entry() {
+    entry=(nsenter --net="/run/netns/$LAB-$1" unshare --mount sh -c 'mount --bind "$0" /etc/docker && exec "$@"' "$LAB_RUN/etc-$1")
+}
+host_up 1 && host_up 2 && cluster_form 1 2 || { failed=1; exit; }
 . "$top/tests/e2e/lib/registries/dockerd.sh"
 dockerd_start 1 || { failed=1; exit; }
 skopeo copy -q "oci-archive:$images/busybox.tar" "docker-archive:$LAB_RUN/app.tar:only/docker:1"
@@ -25,8 +33,10 @@ services:
     environment: {PASSWORD: "${PASSWORD:-}"}
     stop_signal: SIGKILL
     ports: ["8080:80"]
+    restart: always
     networks: [default, proxy]
     volumes: ["data:/data", "./uploads:/uploads", /cache]
+  worker: {image: "only/docker:1", command: [sleep, "100000"], stop_signal: SIGKILL, restart: "on-failure:3"}
 volumes: {data: {}}
 networks: {proxy: {external: true}}
 YAML
@@ -34,7 +44,10 @@ YAML
 cd "$(dirname "$file")" || exit
 docker network create proxy >/dev/null
 test_case "Docker runs a project" env PASSWORD=sesame $(command -v docker-compose || echo docker compose) -f compose.yaml up -d
+worker=$(docker ps -qf name=worker)
+docker stop "$worker" >/dev/null # its policy brings it back all the same
 web=$(docker ps -q)
+policies() { docker inspect -f '{{.HostConfig.RestartPolicy.Name}}:{{.HostConfig.RestartPolicy.MaximumRetryCount}}' "$web" "$worker" | xargs; }
 docker exec "$web" sh -c 'echo sold >/data/page; echo warm >/cache/file; echo photo >/uploads/file; chown 70:71 /data /data/page; chmod 750 /data'
 cd "$LAB_RUN" || exit
 
@@ -51,12 +64,13 @@ test_case "none of this has stopped anything" serves 1 8080 sold
 echo 'services: {web: {command: "false", restart: "no"}}' >broken.yaml
 test_case "a failed deploy goes back" says 'running in Docker again' w 1 import --yes -f "$file" -f broken.yaml shop
 test_case "and Docker serves" wait_for 20 "the page" serves 1 8080 sold
+test_case "with its restart policies" outputs 'always:0 on-failure:3' policies
 test_case "the cluster's volumes are not overwritten unasked" says 'volume shop_.* already exists' w 1 import --yes shop
 
 interrupted() {
     echo 'services: {web: {healthcheck: {test: "false", start_period: 1h}}}' >slow.yaml
     "$WHERRY" -H "unix://$LAB_RUN/1/wherry.sock" import --yes --replace-volumes -f "$file" -f slow.yaml shop &
-    wait_for 30 "its task" running_is 1 shop 1
+    wait_for 30 "its task" running_is 1 shop.web 1
     kill $!
     wait $!
     [ $? = 12 ] && in_docker 1 && lacks . w 1 ls -q
@@ -64,13 +78,29 @@ interrupted() {
 test_case "an interrupted import goes back" interrupted
 
 docker exec "$web" sh -c 'echo more >/data/page'
-test_case "the import" w 1 import --yes --replace-volumes shop
+test_case "the import" eval 'w 1 import --yes --replace-volumes shop >told'
 test_case "another member serves the last write" wait_for 20 "the page" serves 2 8080 more
 test_case "owners and modes are kept" has '^70:71:750 70:71:644 warm photo$' \
     w 1 exec shop.web sh -c 'echo $(stat -c %u:%g:%a /data /data/page) $(cat /cache/file /uploads/file)'
 test_case "Docker keeps container and data" has '^more$' eval 'in_docker 0 && docker cp $web:/data/page - | tar -xO'
 test_case "the file deploys as unchanged" has 'Nothing to do' w 1 deploy -f "$file"
 test_case "a second import is refused" says 'stack shop already exists' w 1 import --yes shop
+dockerd_stop && dockerd_start 1
+test_case "what was imported stays stopped when Docker restarts" outputs '' docker ps -q
+test_case "status has nothing against it" has_but_lacks n1 'second copy' w 2 status
+
+# This also leaves the containers as an import of 0.11.0 did.
+grep '^  docker update' told | sh >/dev/null
+test_case "the rollback lines restore the restart policies" outputs 'always:0 on-failure:3' policies
+dockerd_stop
+test_case "status reports what can come back, while Docker is stopped" soon unwell 'n1 .*will run a second copy of shop.web' 2
+dockerd_start 1
+kill -STOP "$(cat "$LAB_RUN/docker.pid")"
+test_case "and what has come back, while Docker is stuck" soon unwell 'n1 .*runs a second copy of shop.worker' 2
+kill -CONT "$(cat "$LAB_RUN/docker.pid")"
+w 2 status | sed -n 's/.*run on that node: docker/docker/p' >fix
+test_case "its commands fix that" eval 'sh -e fix && in_docker 0 && outputs "no:0 no:0" policies'
+test_case "which status sees" soon has_but_lacks n1 'second copy' w 2 status
 
 # --- Swarm ----------------------------------------------------------------------------------------
 
@@ -117,4 +147,6 @@ test_case "members reach each other beside Swarm's tunnel" wait_for 20 "the page
 test_case "the settings are the same" has '^\$5 "each" 500 440 192.0.2.9 nas$' \
     w 1 exec blog.web sh -c 'echo $PRICE $(ulimit -n) $(stat -c %a /run/secrets/key) $(grep nas /etc/hosts)'
 test_case "the written file deploys as unchanged" has 'Nothing to do' w 1 deploy -f blog.compose.yaml
+dockerd_stop && dockerd_start 1
+test_case "the stack stays stopped when Docker restarts" soon outputs $'0/0\n0/0' docker service ls --format '{{.Replicas}}'
 test_case "the way back works as printed" eval 'w 1 rm blog && grep "^  docker " told | sh -e && wait_for 30 tasks in_docker 2'
