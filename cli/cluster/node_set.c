@@ -113,8 +113,8 @@ const struct command node_activate = {
     .name = "activate",
     .usage = "NODE",
     .summary = "let a drained or paused node accept tasks again",
-    .details = "Let a drained or paused node accept tasks again. Tasks then move to it until the\n"
-               "nodes are balanced, unless rebalancing is off.",
+    .details = "Let a drained or paused node accept tasks again. Services with several replicas\n"
+               "then spread to it, unless rebalancing is off.",
     .examples = "  wherry node activate n2\n",
     .words_min = 1,
     .words_max = 1,

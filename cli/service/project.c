@@ -205,6 +205,17 @@ static bool drop_descriptions(struct deploy_request *request)
     return any;
 }
 
+/* Remove what release 0.11.0 does not know, and does unasked. Returns false if there is nothing. */
+static bool drop_level_12(struct deploy_request *request)
+{
+    bool any = false;
+    for (size_t i = 0; i < request->services_n; i++) {
+        any |= request->services[i].spec.wants_rebalance;
+        request->services[i].spec.wants_rebalance = false;
+    }
+    return any;
+}
+
 /* Remove what release 0.10.0 does not know, and deployed the same file without. It keeps every
  * marked secret, and need not be told to. False: there is nothing of that. */
 static bool drop_level_11(struct deploy_request *request)
@@ -263,7 +274,11 @@ int project_call(struct cli *cli, const char *verb, const struct deploy_request 
     cleanup_of(deploy_request) struct deploy_request untold = {0};
     if (rv < 0 && err->reason == REASON_UNKNOWN_FIELD)
         record_copy(&deploy_request_type, request, &untold);
-    if (drop_level_11(&untold)) {
+    if (drop_level_12(&untold)) {
+        request = &untold;
+        rv = cli_call(cli, verb, request, ret_reply, err);
+    }
+    if (rv < 0 && err->reason == REASON_UNKNOWN_FIELD && drop_level_11(&untold)) {
         request = &untold;
         rv = cli_call(cli, verb, request, ret_reply, err);
     }

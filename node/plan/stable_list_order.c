@@ -114,6 +114,7 @@ void stable_order(struct store *store, struct deploy_request *deploy)
         CONTAINER_NAME_LEVEL = 10,
         EXPOSED_LEVEL = 10,
         STOPS_FIRST_LEVEL = 11,
+        WANTS_REBALANCE_LEVEL = 12,
     };
     const int level = store_level(store);
     for (size_t i = 0; i < deploy->services_n; i++) {
@@ -128,6 +129,7 @@ void stable_order(struct store *store, struct deploy_request *deploy)
         while (level < EXPOSED_LEVEL && spec->exposed_n > 0)
             free(spec->exposed[--spec->exposed_n]);
         spec->stops_first &= level >= STOPS_FIRST_LEVEL;
+        spec->wants_rebalance &= level >= WANTS_REBALANCE_LEVEL;
         if (!known)
             continue;
         stable_order_spec(&deploy->services[i].spec, &service.spec);

@@ -76,11 +76,18 @@ bool service_is_movable(const struct service *service)
     return true;
 }
 
+/* A file that was written for one host does not declare what ties an only replica to its node, such
+ * as the files that it has written. A sidecar is part of its partner, whose file decides. */
+static bool allows_rebalancing(const struct spec *spec)
+{
+    return !spec->no_rebalance && (spec->replicas > 1 || spec->wants_rebalance || spec->sidecar);
+}
+
 /* Services whose tasks are where they are for a reason stay. */
 static bool may_move(const struct service *service)
 {
     const struct spec *spec = &service->spec;
-    return !spec->single && !spec->stateful.on && !spec->no_rebalance &&
+    return !spec->single && !spec->stateful.on && allows_rebalancing(spec) &&
            !spec->options.network_host && service_is_movable(service);
 }
 
@@ -106,6 +113,20 @@ static bool gains(const struct view *view, const struct service *service,
            from->used >= to->used && from->tasks - to->tasks > tasks_per_move(view, service);
 }
 
+/* True when a move of @task would take along a companion that has to stay. */
+static bool has_fixed_companion(const struct planner *planner, const struct task *task)
+{
+    for (size_t i = 0; i < planner->view->services_n; i++) {
+        const struct service_tasks *other = &planner->lookup.services[i];
+        if (!service_is_companion(other->service) || allows_rebalancing(&other->service->spec))
+            continue;
+        for (size_t k = 0; k < other->n; k++)
+            if (task_beside(other->tasks[k]) == task->id && other->tasks[k]->desired == DESIRED_RUN)
+                return true;
+    }
+    return false;
+}
+
 /* The healthy task of @service on @node_id that moves: the one of the highest slot. */
 static const struct task *pick(const struct planner *planner, const struct service_tasks *service,
                                int64_t node_id)
@@ -115,7 +136,8 @@ static const struct task *pick(const struct planner *planner, const struct servi
         if (task->node_id == node_id && task->desired == DESIRED_RUN &&
             replace_is_unnoticed(planner, service, task) &&
             !task_is_outdated(service->service, task) &&
-            !slot_has_data(&planner->lookup, service->service, task->slot))
+            !slot_has_data(&planner->lookup, service->service, task->slot) &&
+            !has_fixed_companion(planner, task))
             return task;
     }
     return NULL;

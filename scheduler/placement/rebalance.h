@@ -6,6 +6,9 @@
  * stopping or leaving, no rollout is under way, and every node has been as it is for a while. The
  * task goes by task.move_to, and only if that is sure to cause no outage (replace_task.h).
  *
+ * A service with one replica stays, unless it has spec.wants_rebalance. So does a task that such a
+ * service runs beside.
+ *
  * A task moves from node A to B, where its service could be placed, when that makes it better:
  *
  *     the service has at least two tasks more on A than on B; or

@@ -477,6 +477,8 @@ struct spec {
     /* The Compose file sets the order stop-first, which then also applies when a task moves. */
     bool stops_first FIELD(.since = 11);
     struct lifecycle lifecycle FIELD(.since = 11);
+    /* The file says 'rebalance: true', so even an only replica may move to balance the nodes. */
+    bool wants_rebalance FIELD(.since = 12);
 } RECORD(spec);
 
 #define SPEC_ANY_STACK    "*"       /* network_of is a container's name, still to be looked up */

@@ -23,6 +23,7 @@ static const struct {
     {"failover_ms", SPEC_KEEPS},
     {"rollout_deadline_ms", SPEC_KEEPS},
     {"no_rebalance", SPEC_KEEPS},
+    {"wants_rebalance", SPEC_KEEPS},
     {"depends_on", SPEC_KEEPS},
     {"ports", SPEC_KEEPS},
     {"drain_ms", SPEC_LIVE},

@@ -40,8 +40,10 @@ static void read_deadline(struct reader *r, const struct yaml *value, void *obje
 static void read_rebalance(struct reader *r, const struct yaml *value, void *object)
 {
     bool rebalance = true;
-    if (compose_read_bool(r, value, &rebalance))
-        spec_of(object)->no_rebalance = !rebalance;
+    if (!compose_read_bool(r, value, &rebalance))
+        return;
+    spec_of(object)->no_rebalance = !rebalance;
+    spec_of(object)->wants_rebalance = rebalance;
 }
 
 static void read_affinity(struct reader *r, const struct yaml *value, void *object)

@@ -19,7 +19,7 @@ site() { # site NAME PORT REPLICAS ORDER
     volumes: [$libraries "$top/tests/e2e/lib/ingress/app.py:/app.py:ro"]
     ports: ["$2:80"]
     deploy: {replicas: $3, update_config: {$4}}
-    x-wherry: {ingress: {host: $1.test, port: 80, allow-http: true}}
+    x-wherry: {rebalance: true, ingress: {host: $1.test, port: 80, allow-http: true}}
 YAML
 }
 update() { w 1 deploy -f "$({ echo services:; site one 8081 1 "order: start-first"; site three 8083 3 ""; } | compose shop)"; }

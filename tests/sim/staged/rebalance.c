@@ -64,3 +64,50 @@ STAGED_RUN(tasks_stay_while_rebalancing_is_off)
     within(90, is_spread());
     expect(lines(exits(2, N1, "cluster set rebalance=maybe"), "on or off"));
 }
+
+#define CHECKED "image: web, healthcheck: {test: [CMD, check], interval: 1s}"
+
+static void deploy_only_replicas(const char *keys_of_web)
+{
+    compose("app",
+            "services: {a: {" CHECKED "}, b: {" CHECKED "}, c: {" CHECKED "},"
+            " web: {" CHECKED ", environment: {SERVICE: web}, %s}}",
+            keys_of_web);
+    succeeds(N1, "deploy -f app/compose.yaml");
+}
+
+STAGED_RUN(an_only_replica_is_rebalanced_only_if_its_file_asks)
+{
+    form_cluster_of(1);
+    deploy_only_replicas("");
+    const char *tasks = succeeds(N1, "ps --format {id} app");
+    start_and_join(N2, N1);
+    pass_time(CALM_MS);
+    expect(str_equal(succeeds(N1, "ps --format {id} app"), tasks));
+
+    deploy_only_replicas("x-wherry: {rebalance: true}");
+    within(90, running_on(N2) == 1 && running_on(N1) == 0);
+    expect(lines(succeeds(N1, "cluster events app.web"), REBALANCING_EVENT) == 1);
+}
+
+static void deploy_beside_vpn(const char *keys_of_web)
+{
+    compose("app",
+            "services: {a: {" CHECKED "}, b: {" CHECKED "},"
+            " vpn: {" CHECKED ", x-wherry: {rebalance: true}},"
+            " web: {image: web, environment: {SERVICE: web}, network_mode: 'service:vpn', %s}}",
+            keys_of_web);
+    succeeds(N1, "deploy -f app/compose.yaml");
+}
+
+STAGED_RUN(an_only_replica_is_not_rebalanced_along_with_another_service)
+{
+    form_cluster_of(1);
+    deploy_beside_vpn("");
+    start_and_join(N2, N1);
+    pass_time(CALM_MS);
+    expect(running_on(N1) == 1 && running_on(N2) == 0);
+
+    deploy_beside_vpn("x-wherry: {rebalance: true}");
+    within(90, running_on(N2) == 1 && running_on(N1) == 0);
+}

@@ -63,6 +63,7 @@ static const struct feature_row {
     {30, 0, PLACEMENT, "max_replicas_per_node: 1", NULL},
     {30, NOT_GLOBAL, WHERRY, "single: true", NULL},
     {20, 0, WHERRY, "rebalance: false", NULL},
+    {20, 0, WHERRY, "rebalance: true", NULL},
     {20, 0, WHERRY, "on-unhealthy: keep", NULL},
     {25, 0, WHERRY, "liveness: {command: [ready], interval: 5s, delay: 15s}", NULL},
     {25, 0, WHERRY, "startup: {command: [ready], interval: 2s, retries: 10}", NULL},

@@ -64,6 +64,8 @@ static void rebalancing_counts_those_that_would_follow(void **state)
     (void)state;
     struct world *w = world_of(2, 1);
     world_service(w, "debug", MODE_REPLICATED, 1)->spec.partner = S("vpn");
+    for (size_t i = 0; i < w->services_n; i++)
+        w->services[i].spec.wants_rebalance = true;
     const int64_t first = running(w, &w->services[0], 1)->id;
     world_settle(w);
     w->now_ms += 3600000;

@@ -601,7 +601,7 @@ static void single_tasks_of_many_services_are_shared_out(void **state)
     for (int i = 0; i < 8; i++) {
         char name[8];
         snprintf(name, sizeof(name), "s%d", i);
-        world_service(w, name, MODE_REPLICATED, 1);
+        world_service(w, name, MODE_REPLICATED, 1)->spec.wants_rebalance = true;
     }
     settle(w);
     world_node(w, 4000, 1000);

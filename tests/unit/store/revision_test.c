@@ -76,7 +76,7 @@ static void every_other_field_asks_for_new_tasks(void **state)
         "drain_ms",    "no_rebalance",   "restart",       "limits",
         "depends_on",  "reservations",   "stop_grace_ms", "no_affinity",
         "prefer_site", "container_name", "exposed",       "sidecar",
-        "stops_first"};
+        "stops_first", "wants_rebalance"};
     for (size_t i = 0; i < spec_type.fields_n; i++) {
         const struct field *f = &spec_type.fields[i];
         bool is_harmless = false;

@@ -151,7 +151,7 @@ static const struct {
      "platform options rollback auto_update job post_start pre_stop resources spread egress "
      "endpoint_mode single lease_ms failover_ms drain_ms rollout_deadline_ms no_rebalance "
      "sleep restarts configs secrets on_change solo container_name no_affinity prefer_site "
-     "exposed backup stops_first"},
+     "exposed backup stops_first wants_rebalance"},
     {"spec", "lifecycle"},
     {"lifecycle",
      "patient fresh_volumes unique_names early_sidecars ready_with hook awaited_hooks pod"},
