@@ -115,7 +115,8 @@ struct one_off {
     int64_t stuck_since_ms;    /* its member cannot make it; 0: it has not said so */
     int64_t unplaced_since_ms; /* no node is suitable; 0: that was not said last */
     bool was_placed;
-    bool withdrawn; /* it never ran, and nobody waits for it any more */
+    bool was_removed, was_stopped; /* by another command */
+    bool withdrawn;                /* it never ran, and nobody waits for it any more */
 };
 
 static void tell(struct one_off *r, const char *text)
@@ -166,6 +167,43 @@ static bool is_unschedulable(struct one_off *r, const struct task_info *t)
     return clock_boot_ms() - r->unplaced_since_ms >= STUCK_MS;
 }
 
+/* Return a new string that says who has last changed its job, such as " by ci", or "". */
+static char *describe_author(struct one_off *r)
+{
+    cleanup_of(event_reply) struct event_reply reply = {0};
+    struct err ignored;
+    const char *by = "";
+    cli_call(r->cli, "event.list", &(struct event_request){.name = r->title}, &reply, &ignored);
+    for (size_t i = 0; i < reply.events_n && !reply.more; i++)
+        if (*str_or_empty(reply.events[i].by))
+            by = reply.events[i].by;
+    return str_printf("%s%.40s", *by ? " by " : "", by);
+}
+
+/* Return ERR_NOTFOUND if its job was removed, and ERR_FAILED if that was stopped. Return 0
+ * otherwise, also if the cluster does not answer. */
+static int check_still_wanted(struct one_off *r, struct err *err)
+{
+    cleanup_of(service_list_reply) struct service_list_reply list = {0};
+    cleanup_of(job_list_reply) struct job_list_reply jobs = {0};
+    const struct filter_request filter = {.name = r->title};
+    struct err ignored;
+    const int rv = cli_brief(r->cli, "service.list", &filter, &list, &ignored);
+    r->was_removed = rv == ERR_NOTFOUND || (list.services_n > 0 && list.services[0].removed);
+    if (rv == 0 && !r->was_removed)
+        cli_call(r->cli, "job.list", &filter, &jobs, &ignored);
+    const struct job_info *job = jobs.jobs_n > 0 ? jobs.jobs : NULL;
+    r->was_stopped =
+        job && job->runs_n > 0 && str_equal(job->runs[job->runs_n - 1].state, "canceled");
+    if (!r->was_removed && !r->was_stopped)
+        return 0;
+    cleanup_free char *author = describe_author(r);
+    return err_set(
+        err, r->was_removed ? ERR_NOTFOUND : ERR_FAILED,
+        "%.110s was %s%s, so the command may not have finished; it will not be restarted", r->title,
+        r->was_removed ? "removed" : "stopped", author);
+}
+
 static volatile sig_atomic_t interrupted_by;
 
 static void on_interrupt(int number)
@@ -190,16 +228,18 @@ static int await_task(struct one_off *r, struct task_info *ret, bool *ret_failed
 {
     for (;;) {
         struct task_list_reply reply;
-        bool found = false;
+        bool found = false, is_wanted = false;
         if (interrupted_by)
             return err_set(err, ERR_CANCELED, "interrupted");
         if (cli_call(r->cli, "task.list", &(struct filter_request){.name = r->title}, &reply, err) <
             0)
-            return err->code;
+            return err->code == ERR_NOTFOUND ? check_still_wanted(r, err) ?: ERR_NOTFOUND
+                                             : err->code;
         for (size_t i = 0; i < reply.tasks_n && !found; i++) {
             const struct task_info *t = &reply.tasks[i];
             if (!str_equal(t->desired, "run"))
                 continue;
+            is_wanted = true;
             bool over = str_equal(t->state, "failed") || str_equal(t->state, "complete");
             bool stuck = is_unschedulable(r, t) || (t->id != 0 && is_stuck(r, t));
             /* While it is starting, its log would count as ended. */
@@ -215,6 +255,8 @@ static int await_task(struct one_off *r, struct task_info *ret, bool *ret_failed
         record_release(&task_list_reply_type, &reply);
         if (found)
             return 0;
+        if (!is_wanted && check_still_wanted(r, err) < 0)
+            return err->code;
         nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000}, NULL);
     }
 }
@@ -253,6 +295,12 @@ static int attend(struct one_off *r, bool *ret_detached, struct err *err)
             rv = container_attend(&a, ret_detached, err);
         }
         record_release(&task_info_type, &task);
+        struct err why;
+        if (!failed && !*ret_detached && check_still_wanted(r, &why) < 0) {
+            if (rv < 0 || r->was_removed) /* a program may answer its stop signal with 0 */
+                return err_set_from(err, &why, why.code, "%s", why.msg);
+            cli_warn("%s", why.msg);
+        }
         if (rv == 0 || (!cli_may_retry(rv) && rv != ERR_NOTFOUND))
             return rv;
         tell(r, "its node was lost; restarting on another node unless it is back within a minute");
@@ -264,7 +312,9 @@ static int remove_job(struct one_off *r, struct err *err)
 {
     struct service_act_request request = {.name = r->title, .action = (char *)(uintptr_t) "remove"};
     struct empty reply;
-    return cli_call(r->cli, "service.act", &request, &reply, err);
+    /* Once the command has ended, a deploy may prune it first. */
+    const int rv = cli_call(r->cli, "service.act", &request, &reply, err);
+    return rv == ERR_NOTFOUND ? 0 : rv;
 }
 
 /* The user has its exit status, so `wherry status` need not report it. Older releases cannot note
@@ -363,9 +413,11 @@ static int run_run(struct cli *cli, const void *options, int words_n, char **wor
         return 0;
     }
     rv = attend(&r, &detached, err);
+    if (r.was_removed)
+        return rv;
     /* A job that stayed in a service's stack would run again at 'wherry restart STACK'. */
-    if (rv == 0 && (o->remove || service || r.withdrawn) && !detached)
-        rv = remove_job(&r, err);
+    if ((rv == 0 || r.was_stopped) && (o->remove || service || r.withdrawn) && !detached)
+        rv = remove_job(&r, rv == 0 ? err : &(struct err){0}) < 0 ? err->code : rv;
     else if (rv == 0 && !detached && cli->exit_status != 0)
         mark_seen(&r);
     return rv;

@@ -9,6 +9,7 @@
 #include "cli/mounts/local_mounts.h"
 #include "cli/service/compose_upgrade_check.h"
 #include "cli/service/project.h"
+#include "cluster/api/one_off.h"
 #include "store/spec/pre_start.h"
 
 #include <fcntl.h>
@@ -78,9 +79,22 @@ static void make_one_off(struct spec *spec)
     for (size_t i = 0; i < spec->depends_on_n; i++)
         spec->depends_on[i].restart = false;
     pre_start_drop(spec);
+    spec->wants_rebalance = false; /* no job is rebalanced, and older nodes refuse the field */
     spec->mode = MODE_REPLICATED_JOB;
     spec->replicas = 1;
     spec->restart.condition = RESTART_NONE;
+}
+
+/* Labels are sorted by their keys. */
+static void label_one_off(struct spec *spec, const char *service)
+{
+    if (spec_is_one_off(spec))
+        return;
+    size_t at = spec->labels_n;
+    LIST_ADD(spec->labels) = (struct pair){0};
+    for (; at > 0 && strcmp(spec->labels[at - 1].key, ONE_OFF_LABEL) > 0; at--)
+        spec->labels[at] = spec->labels[at - 1];
+    spec->labels[at] = (struct pair){.key = str_copy(ONE_OFF_LABEL), .value = str_copy(service)};
 }
 
 static void take_text(char **to, char **from)
@@ -219,6 +233,7 @@ int run_service_load(struct cli *cli, const char *service, const char *name, str
     }
     struct compose_service *job = &project.services[0];
     make_one_off(&job->spec);
+    label_one_off(&job->spec, service);
     take_given(&project, &job->spec, given);
     free(job->name);
     job->name = str_copy(name);

@@ -433,7 +433,8 @@ static int deploy(struct cli *cli, const struct deploy_options *o, struct compos
         if (o->git.ret_applied)
             *o->git.ret_applied = true;
         print_left(project, reply.left, reply.left_n);
-        print_left(project, request.keep, request.keep_n);
+        if (request.prune)
+            print_left(project, spared.left, spared.left_n);
         print_warnings(reply.warnings, reply.warnings_n, &plan);
         for (size_t i = 0; i < reply.notes_n; i++)
             puts(reply.notes[i]);

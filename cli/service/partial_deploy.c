@@ -6,6 +6,7 @@
 #include "cli/common/current_project.h"
 #include "cli/compose/compose.h"
 #include "cli/text/confirm.h"
+#include "cluster/api/one_off.h"
 
 bool selection_skips(const struct compose_project *project, const char *service)
 {
@@ -69,6 +70,14 @@ void selection_spared_release(struct selection_spared *spared)
     for (size_t i = 0; i < spared->names_n; i++)
         free(spared->names[i]);
     free(spared->names);
+    free(spared->left);
+}
+
+static void spare(struct selection_spared *spared, const char *name, bool is_left)
+{
+    LIST_ADD(spared->names) = str_copy(name);
+    if (is_left)
+        LIST_ADD(spared->left) = spared->names[spared->names_n - 1];
 }
 
 void selection_drop_sidecars(struct cli *cli, const struct compose_project *project,
@@ -88,7 +97,7 @@ void selection_drop_sidecars(struct cli *cli, const struct compose_project *proj
             is_selected(project, info->spec.network_of))
             request->prune = true;
         else
-            LIST_ADD(spared->names) = str_copy(dot + 1);
+            spare(spared, dot + 1, !spec_is_one_off(&info->spec));
     }
     if (request->prune) {
         request->keep = spared->names;
@@ -106,7 +115,7 @@ int selection_confirm_prune(struct cli *cli, const struct compose_project *proje
         const struct service_info *info = &list.services[i];
         const char *dot = strchr(str_or_empty(info->name), '.');
         if (dot && !info->removed && str_equal(info->stack, project->name) &&
-            !has_service(project, dot + 1))
+            !has_service(project, dot + 1) && !spec_is_one_off(&info->spec))
             buf_printf(&text, "%s is not in the manifests, and would be removed.\n", info->name);
     }
     if (text.len == 0)

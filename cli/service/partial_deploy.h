@@ -30,6 +30,8 @@ int selection_find_deployed(struct cli *cli, struct compose_project *project, st
 struct selection_spared {
     char **names;
     size_t names_n;
+    char **left; /* those of @names that are no one-off commands; borrowed from there */
+    size_t left_n;
 };
 
 /* Free the names in @spared. */

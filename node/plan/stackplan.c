@@ -8,6 +8,7 @@
 #include "node/plan/foresee.h"
 #include "node/plan/node_loss_survival.h"
 #include "node/plan/pin_rules.h"
+#include "node/plan/prune.h"
 #include "node/plan/storage_changes.h"
 #include "store/level.h"
 #include "store/network/route.h"
@@ -138,7 +139,10 @@ static void compare_service(struct plan_reply *reply, const struct change_stack_
     } else if (new->removed) {
         add(reply, "remove", object, "", "");
     } else if (!given) {
-        add(reply, "leave", object, "", "not in the file; use --prune to remove it");
+        add(reply, "leave", object, "",
+            prune_spares(states->after, new) ? "a one-off command that has not ended"
+            : deploy->prune                  ? "not in the file"
+                                             : "not in the file; use --prune to remove it");
         return;
     } else if (new->revision != old->revision) {
         cleanup_buf struct buf changed = BUF_INIT;

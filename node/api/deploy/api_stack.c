@@ -8,6 +8,7 @@
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/plan/describe_idle_sleep.h"
+#include "node/plan/prune.h"
 
 /* --- deploy ----------------------------------------------------------------------------------- */
 
@@ -32,7 +33,8 @@ static void find_left(struct daemon *d, const struct deploy_request *r, struct d
     record_release(&stack_type, &stack);
     reply->left = mem_alloc(n, sizeof(char *));
     for (size_t i = 0; i < n; i++)
-        if (!services[i].removed && !is_named(r, services[i].name, i))
+        if (!services[i].removed && !is_named(r, services[i].name, i) &&
+            !prune_spares(d->store, &services[i]))
             reply->left[reply->left_n++] = str_copy(services[i].name);
     record_free_list(&service_type, services, n);
 }

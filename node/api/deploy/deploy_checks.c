@@ -29,6 +29,7 @@
 #include "node/plan/legacy_defaults.h"
 #include "node/plan/pins.h"
 #include "node/plan/port_allocation.h"
+#include "node/plan/prune.h"
 #include "node/plan/speccheck.h"
 #include "node/plan/stable_list_order.h"
 #include "node/plan/stackplan.h"
@@ -142,6 +143,13 @@ static int take_findings(struct deploying *w, struct err *err)
     for (size_t i = 0; i < files->findings_n; i++)
         record_copy(&deploy_finding_type, &files->findings[i], &LIST_ADD(w->plan.findings));
     w->findings_seen = w->plan.findings_n;
+    return 0;
+}
+
+static int spare_one_offs(struct deploying *w, struct err *err)
+{
+    (void)err;
+    prune_amend(store_of(w), &w->request, &w->reply);
     return 0;
 }
 
@@ -467,6 +475,7 @@ static const struct deploy_check {
     {.run = check_access},
     {.run = take_commit},
     {.run = take_findings},
+    {.run = spare_one_offs, .reason = REASON_SETTING_IGNORED},
     {.run = isolate, .reason = REASON_SETTING_IGNORED},
     {.run = check_rights, .reason = REASON_PERMISSION_DENIED},
     {.run = check_owners},

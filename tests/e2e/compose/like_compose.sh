@@ -113,6 +113,18 @@ interrupted() {
     [ $? = 143 ] && w 1 start shop.cache && wait_for 10 "its removal" only_its_services
 }
 test_case "a run that is interrupted while it waits does not start later" interrupted
+docker_stack_services() {
+    curl -fsSG --unix-socket "$LAB_RUN/1/docker.sock" --data-urlencode 'filters={"label":["com.docker.stack.namespace=shop"]}' http://localhost/services
+}
+outlasts_prune() {
+    local run status
+    in_shop run web sh -c 'echo half; until [ -e /data/go-on ]; do sleep 0.1; done; echo whole' >"$LAB_RUN/one-off" 2>&1 &
+    run=$!
+    soon grep half "$LAB_RUN/one-off" && in_shop deploy --prune && has_but_lacks shop_web web-run docker_stack_services
+    status=$?
+    w 1 exec shop.web touch /data/go-on && wait "$run" && grep whole "$LAB_RUN/one-off" && equal "$status" 0
+}
+test_case "a run outlasts a prune, and Docker's client would not prune it either" outlasts_prune
 w 1 image tag demo/busybox:1 web >/dev/null
 test_case "an image with a service's name runs as an image" exits_with 1 "add --service" run --rm web test -e /note
 test_case "run as an unknown user fails" exits_with 125 "user 'ghost' is not in" run --rm -u ghost demo/busybox:1 true

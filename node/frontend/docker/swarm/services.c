@@ -6,6 +6,7 @@
 #include "node/frontend/docker/container/logs.h"
 #include "node/frontend/docker/swarm/networks.h"
 #include "node/frontend/docker/swarm/swarm_spec.h"
+#include "node/plan/prune.h"
 
 static json_t *endpoint_of(struct daemon *d, const struct service *s, json_t *spec)
 {
@@ -81,6 +82,9 @@ static json_t *describe(struct docker_request *q, const struct service *s)
         !docker_filter(f, "runtime", DOCKER_EXACT, "container"))
         return NULL;
     json_auto_t *spec = swarm_spec_show(&scope, &s->spec);
+    /* 'docker stack deploy --prune' itself removes what has this label and is not in its file. */
+    if (prune_spares(q->daemon->store, s))
+        json_object_del(json_object_get(spec, "Labels"), SWARM_STACK_LABEL);
     if (!docker_filter_labels(f, docker_get(spec, "Labels")))
         return NULL;
     json_t *json = swarm_object(id.text, swarm_service_version(s), s->created_ms, s->updated_ms);
