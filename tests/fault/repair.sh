@@ -106,13 +106,14 @@ repair() { # repair N LOGS-BEFORE: the command returns before the member gives u
     ! w "$1" node repair >"$LAB_RUN/at-once.$1" 2>&1 || wait_for 60 "the new log of n$1" renewed "$1" "$2"
 }
 at_once() { # at_once N M
-    local both first had_1 had_2
+    local both first status=0 had_1 had_2
     had_1=$(logs "$1") had_2=$(logs "$2")
     wait_for 30 "all" whole >/dev/null
     repair "$1" "$had_1" &
     first=$!
     repair "$2" "$had_2" &
-    wait $first $!
+    wait $! || status=1
+    wait $first && [ $status = 0 ] || return 1
     both=$(grep -lE "is joining or leaving|no quorum without this node|no other node is the leader|Raft log, which may still be needed: the node has no contact with a leader|leader did not respond" "$LAB_RUN/at-once.$1" "$LAB_RUN/at-once.$2" | wc -l)
     [ "$both" -ge 1 ] || cat "$LAB_RUN"/at-once.*
     [ "$both" -ge 1 ] && wait_for 30 "a write" write 1 && wait_for 60 "all" whole

@@ -191,7 +191,7 @@ spares_other_stacks() {
     local other
     other=$(compose other <<<'{services: {app: {image: "demo/busybox:1", volumes: ["data:/data"], deploy: {replicas: 0}}},
         volumes: {data: {name: test_data}}}') && w 1 deploy -f "$other" &&
-        says 'test_data is used by other.app' w 1 backup restore shop --as test
+        says 'volume test_data, which other.app uses' w 1 backup restore shop --as test
 }
 test_case "a copy does not replace the volume of another stack" spares_other_stacks
 

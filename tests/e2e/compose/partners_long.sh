@@ -95,12 +95,13 @@ test_case "they come back with it" settles
 test_case "the stack is removed" w "$via" rm app
 
 via=1
+# db has to listen on its port, or else that is why it stays awake.
 file=$(compose app <<'YAML'
 name: app
 x-wherry: {sleep: {after: 1s}}
 x-idle: &idle {image: "demo/busybox:1", stop_signal: SIGKILL, command: [sleep, "7001"]}
 services:
-  db: {<<: *idle, userns_mode: auto, ports: ["8081:80"]}
+  db: {<<: *idle, command: [httpd, -f], userns_mode: auto, ports: ["8081:80"]}
   debug: {<<: *idle, pid: "service:db", ipc: "service:db", network_mode: host}
 YAML
 )

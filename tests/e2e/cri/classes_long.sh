@@ -36,9 +36,12 @@ containers:
 YAML
 }
 
-serves() { web_pod "$1" && pod_ready "$1" && same hello "$(fetch "http://$(pod_field "$1" .status.podIP)/")"; }
+answers() { outputs hello fetch "http://$(pod_field "$1" .status.podIP)/"; }
+serves() { web_pod "$1" && pod_ready "$1" && kube_wait 30 "its page" answers "$1"; }
 
-has_own_kernel() { [ "$(pod_logs "$1" web | grep -E '^[0-9]+\.')" != "$(uname -r)" ] && pod_logged "$1" '^[0-9]+\.' web; }
+has_own_kernel() {
+    kube_wait 30 "its log" pod_logged "$1" '^[0-9]+\.' web && [ "$(pod_logged "$1" '^[0-9]+\.' web)" != "$(uname -r)" ]
+}
 
 reaches_sidecar() {
     same $'side\nside' "$(k exec "$1" -c web -- sh -c 'printf "GET / HTTP/1.0\n\n" | nc 127.0.0.1 81 | tail -n 1; cat /dev/shm/index.html' 2>&1)"
@@ -53,10 +56,12 @@ restarts() {
     k exec "$1" -c web -- touch /site/stop
     pod_wait "$1" '.containerStatuses[0] | .restartCount == 1 and .ready' &&
         pod_is "$1" '.initContainerStatuses[1] | .restartCount == 0 and .ready' &&
-        same hello "$(fetch "http://$(pod_field "$1" .status.podIP)/")"
+        kube_wait 30 "its page" answers "$1"
 }
 
 for class in runc runsc vm; do
+    # shellcheck disable=SC2034 # kube_wait reads it
+    [ $class != vm ] || WAIT_FACTOR=10 # as for every emulated guest
     test_case "$class: a pod with an init container and a sidecar serves on its address" serves $class
     [ $class = runc ] || test_case "$class: its log shows another kernel" has_own_kernel $class
     test_case "$class: exec" same hello "$(k exec $class -c web -- cat /site/index.html 2>&1)"

@@ -45,4 +45,7 @@ done
 wait
 for i in 0 1; do echo "# ${runtimes[i]}: $(critest_counts "${reports[i]}")"; done
 test_case "wherry-cri fails no case, and passes all that containerd passes" critest_keeps_up "${reports[@]}"
+# kube_finish replaces the trap, and knows only the lab in use. That is wherry-cri's, whose log it shows after a failure.
+[ "${KEEP:-}" ] || { test_case "containerd's lab goes away" kube_down; rm -rf "$stand_ins"; }
+kube_use critest-wherry-cri
 kube_finish

@@ -129,12 +129,19 @@ test_case "a trusted proxy cannot pass on a forged host, path or user either" be
 
 # --- changes --------------------------------------------------------------------------------------
 
+update_and_reload() {
+    local task proxy
+    task=$(w 1 ps --format '{id}' auth.check) && auth 2 && soon lacks "^$task\$" w 1 ps --format '{id}' auth.check &&
+        proxy=$(proxy_pid 1) && w 1 ingress set --trust none --access-log memory && wait_for 30 "a reload" reloaded "$proxy"
+}
 updated() {
-    rm -f "$LAB_RUN/done"
-    { auth 2 && w 1 ingress set --trust none --access-log memory; touch "$LAB_RUN/done"; } >/dev/null &
-    until [ -e "$LAB_RUN/done" ]; do
-        answers "^remote-user: ann" 1 https://shop.test/ -b do=pass || return 1
+    local changes failures=0
+    update_and_reload &
+    changes=$!
+    while kill -0 "$changes" 2>/dev/null; do
+        answers "^remote-user: ann" 1 https://shop.test/ -b do=pass || failures=$((failures + 1))
     done
+    wait "$changes" && equal "$failures" 0
 }
 test_case "no request fails while the auth service is updated and HAProxy reloads" updated
 

@@ -80,6 +80,7 @@ is_encrypted() { takes fast service 1; w 1 network status --json | jq -e 'length
 w 1 network encrypt on >/dev/null &
 test_case "the pair is encrypted under a busy connection" wait_for 60 "encryption" is_encrypted
 wait $!
+test_case "and the command succeeds" equal $? 0
 test_case "the connection shows no plain text from then on" is 0 plain_text
 test_case "nor when it is on the fast path again" eval 'gets_fast service 1 2 && is 0 plain_text'
 for n in 1 2; do

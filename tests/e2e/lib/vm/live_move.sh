@@ -42,7 +42,7 @@ is_on() { equal "$(node_of app.cache.1)" "$1" && wait_for 10 "one server" has_on
 moves() { # with a client that is connected
     local to
     to=$(other_node)
-    answers && cli service move --live app.cache.1 "n$to" && is_on "$to"
+    wait_for 10 "an answer" eval '(answers)' && answers && cli service move --live app.cache.1 "n$to" && is_on "$to"
 }
 test_case "it moves with every key, its files and its volume" moves
 cli cluster events --json | jq -rs 'flatten | map(select(.text | test("with its memory"))) | "# the pause was \(.[1].at_ms - .[0].at_ms) ms"'
@@ -55,7 +55,8 @@ is_contained() {
 test_case "it has the cgroup and the limits of its new task" is_contained
 logs_go_on() { redis debug log still-here && wait_for 10 "the line" prints still-here cli logs app.cache.1; }
 test_case "its output is logged" logs_go_on
-test_case "no checkpoint stays on disk" equal "$(find "$LAB_DATA" -name 'pages-*.img')" ""
+has_no_checkpoint() { equal "$(find "$LAB_DATA" -name 'pages-*.img')" ""; }
+test_case "no checkpoint stays on disk" soon has_no_checkpoint
 
 stays() { # stays PATTERN
     local from
