@@ -134,7 +134,8 @@ const struct topic topics[] = {
      "other variable in Compose files.\n",
      "reference/configuration.md"},
     {"formats", "syntax of names, times, durations and sizes",
-     "  service         shop.web, or web if no other stack has a service of that name\n"
+     "  stack           shop; it means the stack even if a service is called shop\n"
+     "  service         shop.web, or web if no other stack or service has that name\n"
      "  task            shop.web.2\n"
      "  duration        30s, 5m, 1h30m; options also accept 30d\n"
      "  time            10m (ago), 2026-11-27, 2026-11-27T10:00, 2026-11-27T10:00:05Z\n"

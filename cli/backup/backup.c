@@ -10,6 +10,8 @@
 #include "cli/cluster/backup_file.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/common/resolve.h"
+#include "cli/resource/volume_across_nodes.h"
 #include "cli/text/confirm.h"
 #include "cli/text/part_file.h"
 #include "cli/text/progress.h"
@@ -136,6 +138,42 @@ static int verify(struct cli *cli, const char *path, struct err *err)
     return 0;
 }
 
+/* Return "stack", "service" or "volume" if the cluster has one that is called @word, or NULL. Set
+ * *@ret_subject to the name that 'backup now' takes for it, which the caller frees. */
+static const char *find_namesake(struct cli *cli, const char *word, char **ret_subject)
+{
+    cleanup_of(service_list_reply) struct service_list_reply list = {0};
+    cleanup_of(volume_info) struct volume_info volume = {0};
+    cleanup_free char *name = NULL;
+    struct err ignored; /* the backup itself reports a cluster that does not answer */
+    if (resolve_name(cli, word, RESOLVE_STACK_OR_SERVICE, &name, &ignored) == 0 &&
+        cli_brief(cli, "service.list", &(struct filter_request){name}, &list, &ignored) == 0) {
+        *ret_subject = str_printf("%.*s", (int)strcspn(name, "."), name);
+        return strchr(name, '.') ? "service" : "stack";
+    }
+    if (cli_may_retry(ignored.code) || !volume_locate(cli, word, &volume))
+        return NULL;
+    *ret_subject = str_copy(word);
+    return "volume";
+}
+
+/* Return a new warning if @word was probably not meant as a file, or NULL. */
+static char *explain_mistaken_word(struct cli *cli, const char *word)
+{
+    if (strchr(word, '/'))
+        return NULL;
+    cleanup_free char *subject = NULL;
+    const char *kind = find_namesake(cli, word, &subject);
+    if (kind)
+        return str_printf("this does not back up the %s %s; for that, run 'wherry backup now %s'",
+                          kind, word, subject);
+    if (strchr(word, '.'))
+        return NULL;
+    return str_printf("'%.60s' is not a backup command; 'wherry backup now' backs up volumes, and "
+                      "'wherry backup ls' lists the backups",
+                      word);
+}
+
 static int run_backup(struct cli *cli, const void *options, int words_n, char **words,
                       struct err *err)
 {
@@ -150,13 +188,14 @@ static int run_backup(struct cli *cli, const void *options, int words_n, char **
     if (standard && isatty(STDOUT_FILENO))
         return err_set(err, ERR_INVALID,
                        "refusing to write a backup to a terminal: redirect it to a file");
-    /* A bare word may have been meant as a subcommand or a stack. Scripts cannot be asked. */
-    const bool is_bare = !standard && !cli->json && !strpbrk(words[0], "./");
-    if (is_bare && cli->command == &command_backup && confirm_is_possible()) {
-        cleanup_free char *warning =
-            str_printf("'%.60s' is not a backup command (see 'wherry backup --help'). As a file "
-                       "name, it gets the cluster state, without any volume data.",
-                       words[0]);
+    /* Scripts cannot be asked, and those of earlier releases rely on getting their file. */
+    const bool is_old_spelling = cli->command == &command_backup;
+    cleanup_free char *mistake =
+        is_old_spelling && !standard ? explain_mistaken_word(cli, words[0]) : NULL;
+    if (mistake && !cli->json && confirm_is_possible()) {
+        cleanup_free char *warning = str_printf(
+            "No volume would be saved: %s.\nThe file ./%s would get only the cluster state.",
+            mistake, words[0]);
         if (confirm(warning, "write that file", err) < 0)
             return err->code;
     }
@@ -165,6 +204,8 @@ static int run_backup(struct cli *cli, const void *options, int words_n, char **
                       : backup_to_file(cli, words[0], o->force, &progress, &header, &size, err);
     progress_clear(&progress);
     progress_end(&progress);
+    if (mistake)
+        cli_warn("no volume was saved: %s", mistake);
     if (rv < 0)
         return rv;
     char text[UNITS_TEXT];
@@ -174,10 +215,13 @@ static int run_backup(struct cli *cli, const void *options, int words_n, char **
         printf("%s: cluster %s at index %" PRId64 ", %" PRId64 " service%s, %s.\n", words[0],
                header.cluster, header.index, header.services, plural(header.services),
                units_size(size, text));
-    if (is_bare)
-        cli_warn("wrote the file ./%s, which has no volume data; for off-site backups, see "
-                 "'wherry backup --help'",
+    if (mistake)
+        cli_warn("wrote the file ./%s, which has no volume data, but has the environment variables "
+                 "of all services in clear; delete it if you did not want it",
                  words[0]);
+    else if (is_old_spelling && !standard)
+        cli_warn(
+            "no volume was saved, only the cluster state; 'wherry backup now' backs up volumes");
     record_release(&backup_header_type, &header);
     return 0;
 }
@@ -251,7 +295,8 @@ const struct command command_backup = {
                "them on, or to change their schedule, use 'wherry backup target set'. To get a\n"
                "volume back, use 'wherry volume restore', and for a lost cluster 'wherry\n"
                "cluster restore'.\n\n"
-               "Any other word is taken as a file, as by 'wherry cluster backup save'.",
+               "Any other word is taken as a file, as by 'wherry cluster backup save'. That saves\n"
+               "no volume, even if the word is the name of a stack, service or volume.",
     .examples = "  wherry backup target set s3:https://s3.example.com/backups\n"
                 "  wherry backup now\n"
                 "  wherry backup restore shop\n",

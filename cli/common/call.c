@@ -3,7 +3,6 @@
 #include "base/reason.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
-#include "cli/common/current_project.h"
 #include "cli/common/filter.h"
 #include "cli/common/format.h"
 #include "cli/common/print_error.h"
@@ -147,112 +146,6 @@ bool cli_may_retry(int code)
 {
     return code == ERR_UNAVAILABLE || code == ERR_TIMEOUT || code == ERR_BUSY ||
            code == ERR_NOTLEADER || code == ERR_IO || code == ERR_UNKNOWN;
-}
-
-/* --- names -------------------------------------------------------------------------------------
- */
-
-static const char *short_name(const struct service_info *service)
-{
-    return service->name + strlen(service->stack) + 1;
-}
-
-static int choose(const struct service_list_reply *list, const char *name, bool stacks,
-                  char **ret_name, struct err *err)
-{
-    const struct service_info *found = NULL;
-    const struct service_info *other = NULL;
-    bool is_stack = false;
-    for (size_t i = 0; i < list->services_n; i++) {
-        const struct service_info *s = &list->services[i];
-        is_stack = is_stack || str_equal(s->stack, name);
-        if (!str_equal(short_name(s), name))
-            continue;
-        other = found;
-        found = s;
-    }
-    cleanup_free char *here =
-        other && !(is_stack && stacks) ? current_project_stack(name, NULL) : NULL;
-    for (size_t i = 0; here && i < list->services_n; i++)
-        if (str_equal(list->services[i].stack, here) &&
-            str_equal(short_name(&list->services[i]), name)) {
-            found = &list->services[i];
-            other = NULL;
-        }
-    if (is_stack && stacks)
-        *ret_name = str_copy(name);
-    else if (other)
-        return err_set(err, ERR_INVALID, "'%.63s' is ambiguous (%.64s or %.64s): use STACK.SERVICE",
-                       name, other->name, found->name);
-    else if (found)
-        *ret_name = str_copy(found->name);
-    else if (is_stack)
-        return err_set(err, ERR_INVALID,
-                       "'%.63s' is a stack: specify one of its services, as in %.63s.SERVICE", name,
-                       name);
-    else
-        return err_set_reason(err, ERR_NOTFOUND,
-                              stacks ? REASON_NO_SUCH_STACK_OR_SERVICE : REASON_NO_SUCH_SERVICE,
-                              name, "no such %s: %.63s (see 'wherry ls')",
-                              stacks ? "stack or service" : "service", name);
-    return 0;
-}
-
-/* The ".2" of "web.2", which may be a task of the only service web; NULL: it is no such name. */
-static const char *slot_of(const char *name)
-{
-    const char *dot = strchr(name, '.');
-    return dot && dot > name && dot[1] && !dot[1 + strspn(dot + 1, "0123456789")] ? dot : NULL;
-}
-
-static int choose_task(const struct service_list_reply *list, const char *name, const char *slot,
-                       char **ret_name, struct err *err)
-{
-    cleanup_free char *service = str_printf("%.*s", (int)(slot - name), name);
-    cleanup_free char *found = NULL;
-    for (size_t i = 0; i < list->services_n; i++)
-        if (str_equal(list->services[i].name, name)) { /* a service may be called "2" */
-            *ret_name = str_copy(name);
-            return 0;
-        }
-    int rv = choose(list, service, false, &found, err);
-    if (rv == 0)
-        *ret_name = str_printf("%s%s", found, slot);
-    return rv;
-}
-
-/* Asked for alone: a command for one stack works however much there is in others. */
-static bool is_stack(struct cli *cli, const char *name)
-{
-    struct service_list_reply list;
-    struct err err;
-    struct filter_request request = {.name = (char *)(uintptr_t)name};
-    if (!name_is_valid(name) || cli_brief(cli, "service.list", &request, &list, &err) < 0)
-        return false;
-    record_release(&service_list_reply_type, &list);
-    return true;
-}
-
-int cli_resolve(struct cli *cli, const char *name, bool stacks, char **ret_name, struct err *err)
-{
-    struct service_list_reply list;
-    const char *slot = slot_of(name);
-    if (strchr(name, '.') && !slot) {
-        *ret_name = str_copy(name);
-        return 0;
-    }
-    if (!*name)
-        return err_set(err, ERR_INVALID, "the name must not be empty");
-    if (stacks && is_stack(cli, name)) {
-        *ret_name = str_copy(name);
-        return 0;
-    }
-    if (cli_brief(cli, "service.list", &(struct filter_request){0}, &list, err) < 0)
-        return err->code;
-    int rv = slot ? choose_task(&list, name, slot, ret_name, err)
-                  : choose(&list, name, stacks, ret_name, err);
-    record_release(&service_list_reply_type, &list);
-    return rv;
 }
 
 int cli_next(struct cli *cli, int n, struct err *err)

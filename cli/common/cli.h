@@ -215,11 +215,6 @@ int cli_call_client(struct client *client, const char *verb, const void *request
 /* True for a failure that may be over soon: no connection, no leader, busy. */
 bool cli_may_retry(int code);
 
-/* The full name of what the user calls @name: names with a dot are full, but for "web.2", a task of
- * the only service web; else the stack of that name if @stacks, else the only service with that
- * short name. The caller frees *@ret_name. */
-int cli_resolve(struct cli *cli, const char *name, bool stacks, char **ret_name, struct err *err);
-
 /* One of @n named things failed with @err. Of several it is said, and 0 returned: the others have
  * their turn, and the exit status tells. A single one's code is returned. */
 int cli_next(struct cli *cli, int n, struct err *err);

@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/common/resolve.h"
 
 struct kill_options {
     const char *signal;
@@ -35,7 +36,7 @@ static int run_kill(struct cli *cli, const void *options, int words_n, char **wo
         struct task_list_reply tasks;
         cleanup_free char *name = NULL;
         size_t n = 0;
-        if (cli_resolve(cli, words[i], true, &name, err) < 0 ||
+        if (resolve_name(cli, words[i], RESOLVE_STACK_OR_SERVICE, &name, err) < 0 ||
             cli_call(cli, "task.list", &(struct filter_request){.name = name}, &tasks, err) < 0)
             return err->code;
         int rv = signal_all(cli, &tasks, o->signal ? o->signal : "", &n, err);

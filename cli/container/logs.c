@@ -9,6 +9,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/moment.h"
+#include "cli/common/resolve.h"
 #include "cli/container/logfollow.h"
 #include "cli/container/logsource.h"
 #include "cli/service/task_history.h"
@@ -278,7 +279,7 @@ static int run_logs(struct cli *cli, const void *options, int words_n, char **wo
     cleanup_free char **names = mem_alloc(n, sizeof(char *));
     cli->stale = true; /* logs are to be read also when there is no leader */
     for (size_t i = 0; i < n && rv == 0; i++) {
-        rv = cli_resolve(cli, words[i], true, &names[i], err);
+        rv = resolve_name(cli, words[i], RESOLVE_STACK_OR_SERVICE, &names[i], err);
         several = several || (rv == 0 && !same_stack(names[0], names[i]));
     }
     if (rv == 0) {

@@ -2,7 +2,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "cli/common/cli.h"
-#include "cli/common/current_project.h"
+#include "cli/common/resolve.h"
 #include "cli/container/session.h"
 
 /* How well a name fits. */
@@ -53,10 +53,22 @@ static struct session_target container_target(const char *name)
     return (struct session_target){.container = str_copy(name), .title = str_copy(name)};
 }
 
-static int choose(const struct task_list_reply *list, const char *name, struct session_target *ret,
-                  struct err *err)
+/* Find the full name for @name among the services whose tasks it has the @fit for. */
+static int expand_short_name(struct cli *cli, const struct task_list_reply *list, const char *name,
+                             enum fit fit, char **ret_name, struct err *err)
 {
-    const struct task_info *best = NULL, *rival = NULL;
+    cleanup_free const char **services = mem_alloc(list->tasks_n, sizeof(*services));
+    size_t n = 0;
+    for (size_t i = 0; i < list->tasks_n; i++)
+        if (fit_of(&list->tasks[i], name) == fit)
+            services[n++] = list->tasks[i].service;
+    return resolve_among(cli, name, RESOLVE_SERVICE_TO_CHANGE, services, n, ret_name, err);
+}
+
+static int choose(struct cli *cli, const struct task_list_reply *list, const char *name,
+                  struct session_target *ret, struct err *err)
+{
+    const struct task_info *best = NULL;
     enum fit best_fit = FIT_NONE;
     for (size_t i = 0; i < list->tasks_n; i++) {
         const struct task_info *t = &list->tasks[i];
@@ -64,10 +76,8 @@ static int choose(const struct task_list_reply *list, const char *name, struct s
         if (fit == FIT_NONE || fit < best_fit)
             continue;
         if (fit > best_fit)
-            best = rival = NULL;
+            best = NULL;
         best_fit = fit;
-        if (best && strcmp(best->service, t->service) != 0)
-            rival = t;
         if (!best || is_better(t, best))
             best = t;
     }
@@ -78,16 +88,12 @@ static int choose(const struct task_list_reply *list, const char *name, struct s
         *ret = container_target(name);
         return 0;
     }
-    cleanup_free char *service = str_printf("%.*s", (int)strcspn(name, "."), name);
-    bool is_short = best_fit == FIT_SHORT_SERVICE || best_fit == FIT_SHORT_TASK;
-    cleanup_free char *here = rival && is_short ? current_project_stack(service, NULL) : NULL;
-    if (here) {
-        cleanup_free char *full = str_printf("%s.%s", here, name);
-        return choose(list, full, ret, err);
+    if (best_fit == FIT_SHORT_SERVICE || best_fit == FIT_SHORT_TASK) {
+        cleanup_free char *full = NULL;
+        if (expand_short_name(cli, list, name, best_fit, &full, err) < 0)
+            return err->code;
+        return choose(cli, list, full, ret, err);
     }
-    if (rival)
-        return err_set(err, ERR_INVALID, "'%.60s' is ambiguous (%.80s or %.80s): use STACK.SERVICE",
-                       name, best->service, rival->service);
     if (!runs(best) && reason_parse(best->reason) != REASON_PRE_START_RUNNING) {
         const char *why = str_or_empty(best->message);
         return err_set(err, ERR_NOTFOUND, "task %.100s is not running: it is %s%s%.60s", best->name,
@@ -133,7 +139,7 @@ int session_target_find(struct cli *cli, const char *name, const char *node,
         *ret = container_target(name); /* the machine may be no member of a cluster */
         return 0;
     }
-    int rv = choose(&list, name, ret, err);
+    int rv = choose(cli, &list, name, ret, err);
     record_release(&task_list_reply_type, &list);
     return rv == ERR_NOTFOUND ? explain_missing(cli, name, err) : rv;
 }

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "cli/common/commands.h"
+#include "cli/common/resolve.h"
 #include "cli/ingress/ingress_certificates.h"
 #include "cli/text/table.h"
 
@@ -166,7 +167,7 @@ static int read_weight(struct cli *cli, const char *word, struct ingress_weight 
         return err_set(err, ERR_INVALID,
                        "invalid weight '%.100s': expected SERVICE=PERCENT, such as next=5", word);
     *number = '\0';
-    return cli_resolve(cli, name, false, &weight->service, err);
+    return resolve_name(cli, name, RESOLVE_SERVICE_TO_CHANGE, &weight->service, err);
 }
 
 static int run_weight(struct cli *cli, const void *options, int words_n, char **words,
@@ -209,7 +210,7 @@ static int run_promote(struct cli *cli, const void *options, int words_n, char *
 {
     cleanup_of(ingress_list_reply) struct ingress_list_reply list = {0};
     cleanup_free char *service = NULL;
-    if (cli_resolve(cli, words[0], false, &service, err) < 0 ||
+    if (resolve_name(cli, words[0], RESOLVE_SERVICE_TO_CHANGE, &service, err) < 0 ||
         cli_call(cli, "ingress.list", &(struct name_request){0}, &list, err) < 0)
         return err->code;
     for (size_t i = 0; i < list.routes_n; i++)

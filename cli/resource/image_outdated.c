@@ -4,6 +4,7 @@
 #include "base/reason.h"
 #include "base/text/plural.h"
 #include "cli/common/cli.h"
+#include "cli/common/resolve.h"
 #include "cli/resource/image_commands.h"
 #include "cli/text/table.h"
 
@@ -66,7 +67,8 @@ static int run(struct cli *cli, const void *options, int words_n, char **words, 
     cleanup_of(outdated_request) struct outdated_request request = {0};
     cleanup_of(outdated_reply) struct outdated_reply reply = {0};
     (void)options;
-    if ((words_n > 0 && cli_resolve(cli, words[0], true, &request.name, err) < 0) ||
+    if ((words_n > 0 &&
+         resolve_name(cli, words[0], RESOLVE_STACK_OR_SERVICE, &request.name, err) < 0) ||
         ask(cli, &request, &reply, err) < 0)
         return err->code;
     if (words_n > 0 && reply.images_n == 0)

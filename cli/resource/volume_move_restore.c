@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "cli/common/resolve.h"
 #include "cli/common/restore_follow.h"
 #include "cli/resource/volume_across_nodes.h"
 #include "cli/resource/volume_move_legacy.h"
@@ -93,6 +94,16 @@ static int follow_move(struct cli *cli, struct restore_list_reply *started, int6
     return rv;
 }
 
+/* The volume wins, because it has no other name, while a stack's services can be listed. */
+static void warn_of_namesake(struct cli *cli, const char *word)
+{
+    cleanup_of(volume_info) struct volume_info volume = {0};
+    if (resolve_is_stack(cli, word) && volume_locate(cli, word, &volume))
+        cli_warn(
+            "using the volume %s, not the stack %s; to move the stack's volumes, name its services",
+            word, word);
+}
+
 static int run_move(struct cli *cli, const void *options, int words_n, char **words,
                     struct err *err)
 {
@@ -104,6 +115,8 @@ static int run_move(struct cli *cli, const void *options, int words_n, char **wo
     cleanup_of(volume_info) struct volume_info known = {0};
     cleanup_of(restore_list_reply) struct restore_list_reply reply = {0};
     cleanup_free char *from = NULL;
+    for (size_t i = 0; i < request.names_n; i++)
+        warn_of_namesake(cli, words[i]);
     if (words_n == 2 && volume_locate(cli, words[0], &known) && *str_or_empty(known.copies.state))
         return volume_switch(cli, &known, request.to, o->timeout_ms, err);
     if (cli_call(cli, "volume.move", &request, &reply, err) == 0)

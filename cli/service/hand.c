@@ -6,6 +6,7 @@
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/common/resolve.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/service/confirm_dangerous_deploy.h"
 #include "cli/service/rollout.h"
@@ -60,7 +61,7 @@ static int add_word(struct cli *cli, const char *word, const char *action, struc
 {
     struct service_list_reply reply;
     cleanup_free char *name = NULL;
-    if (cli_resolve(cli, word, true, &name, err) < 0)
+    if (resolve_name(cli, word, RESOLVE_STACK_OR_SERVICE, &name, err) < 0)
         return err->code;
     const char *dot = strchr(name, '.'), *slot = dot ? strchr(dot + 1, '.') : NULL;
     if (slot) /* the others of its service would go with it */
@@ -301,14 +302,13 @@ static int check_not_deployed_since(struct cli *cli, const struct service_info *
     return 0;
 }
 
-/* A name that is both a service's and a stack's means the service. */
+/* Only a service can go back to a given @revision. */
 static int choose_rollback(struct cli *cli, const char *word, int64_t revision,
                            struct rollbacks *all, struct err *err)
 {
     cleanup_free char *name = NULL;
-    struct err ignored;
-    if (cli_resolve(cli, word, false, &name, revision ? err : &ignored) < 0 &&
-        (revision || cli_resolve(cli, word, true, &name, err) < 0))
+    if (resolve_name(cli, word, revision ? RESOLVE_SERVICE_TO_CHANGE : RESOLVE_STACK_OR_SERVICE,
+                     &name, err) < 0)
         return err->code;
     if (!strchr(name, '.'))
         return add_stack(cli, name, all, err);

@@ -5,6 +5,7 @@
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/common/resolve.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
@@ -73,7 +74,7 @@ static int run_history(struct cli *cli, const void *options, int words_n, char *
     struct history_reply reply;
     cleanup_free char *name = NULL;
     (void)options;
-    if (cli_resolve(cli, words[0], false, &name, err) < 0 ||
+    if (resolve_name(cli, words[0], RESOLVE_SERVICE_TO_READ, &name, err) < 0 ||
         cli_call(cli, "service.history", &(struct name_request){.name = name}, &reply, err) < 0)
         return err->code;
     int rv = 0;

@@ -4,6 +4,7 @@
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/common/resolve.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/service/task_history.h"
 #include "cli/text/table.h"
@@ -192,10 +193,10 @@ static void print_attempts(const struct job_info *job, struct buf *out)
 }
 
 /* The job called @word. */
-static int get_job(struct cli *cli, const char *word, char **ret_name, struct job_list_reply *ret,
-                   struct err *err)
+static int get_job(struct cli *cli, const char *word, enum resolve_use use, char **ret_name,
+                   struct job_list_reply *ret, struct err *err)
 {
-    if (cli_resolve(cli, word, false, ret_name, err) < 0)
+    if (resolve_name(cli, word, use, ret_name, err) < 0)
         return err->code;
     return cli_call(cli, "job.list", &(struct filter_request){.name = *ret_name}, ret, err);
 }
@@ -208,7 +209,7 @@ static int run_runs(struct cli *cli, const void *options, int n, char **words, s
     struct table table;
     (void)options;
     (void)n;
-    if (get_job(cli, words[0], &name, &reply, err) < 0)
+    if (get_job(cli, words[0], RESOLVE_SERVICE_TO_READ, &name, &reply, err) < 0)
         return err->code;
     const struct job_info *job = &reply.jobs[0];
     cleanup_of(task_list_reply) struct task_list_reply earlier = {0};
@@ -314,7 +315,7 @@ static int run_run(struct cli *cli, const void *options, int n, char **words, st
     struct empty nothing;
     cleanup_free char *name = NULL;
     (void)n;
-    if (get_job(cli, words[0], &name, &reply, err) < 0)
+    if (get_job(cli, words[0], RESOLVE_SERVICE_TO_CHANGE, &name, &reply, err) < 0)
         return err->code;
     int64_t before = newest(&reply);
     record_release(&job_list_reply_type, &reply);
@@ -362,7 +363,7 @@ static int run_stop(struct cli *cli, const void *options, int n, char **words, s
     (void)options;
     if (n > 1 && !compose_number(words[1], 1, INT64_MAX, &request.revision))
         return err_set(err, ERR_INVALID, "invalid run number '%.40s'", words[1]);
-    if (cli_resolve(cli, words[0], false, &name, err) < 0)
+    if (resolve_name(cli, words[0], RESOLVE_SERVICE_TO_CHANGE, &name, err) < 0)
         return err->code;
     request.name = name;
     return cli_call(cli, "service.act", &request, &reply, err);
@@ -388,7 +389,7 @@ static int run_rm(struct cli *cli, const void *options, int n, char **words, str
         struct job_list_reply jobs;
         struct empty reply;
         cleanup_free char *name = NULL;
-        if (get_job(cli, words[i], &name, &jobs, err) < 0)
+        if (get_job(cli, words[i], RESOLVE_SERVICE_TO_CHANGE, &name, &jobs, err) < 0)
             return err->code;
         record_release(&job_list_reply_type, &jobs);
         struct service_act_request request = {.name = name, .action = (char *)(uintptr_t) "remove"};

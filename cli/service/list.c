@@ -6,6 +6,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/filter.h"
+#include "cli/common/resolve.h"
 #include "cli/service/service_state.h"
 #include "cli/service/task_history.h"
 #include "cli/text/port_ranges.h"
@@ -190,7 +191,7 @@ static int add_tasks(struct cli *cli, const char *word, bool with_history,
 {
     cleanup_free char *name = NULL;
     struct task_list_reply reply;
-    if (word && cli_resolve(cli, word, true, &name, err) < 0)
+    if (word && resolve_name(cli, word, RESOLVE_STACK_OR_SERVICE, &name, err) < 0)
         return err->code;
     if (cli_call(cli, "task.list", &(struct filter_request){.name = name}, &reply, err) < 0)
         return err->code;
@@ -315,7 +316,7 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
     struct service_list_reply reply;
     (void)options;
     (void)words_n;
-    if (cli_resolve(cli, words[0], true, &name, err) < 0)
+    if (resolve_name(cli, words[0], RESOLVE_STACK_OR_SERVICE, &name, err) < 0)
         return err->code;
     const char *dot = strchr(name, '.');
     if (dot && strchr(dot + 1, '.'))

@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/common/resolve.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/service/plan.h"
 #include "cli/service/rollout.h"
@@ -136,7 +137,7 @@ static int parse_scale(struct cli *cli, const char *word, const char *next,
                        equals + 1, COMPOSE_REPLICAS_MAX);
     cleanup_free char *name = str_printf("%.*s", (int)(equals - word), word);
     ret->replicas = replicas;
-    return cli_resolve(cli, name, false, &ret->name, err);
+    return resolve_name(cli, name, RESOLVE_SERVICE_TO_CHANGE, &ret->name, err);
 }
 
 static int scale_all(struct cli *cli, const struct wait_options *o,

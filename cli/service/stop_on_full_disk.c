@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
+#include "cli/common/resolve.h"
 
 #include <unistd.h>
 
@@ -17,7 +18,8 @@ static bool add_services(struct cli *cli, char *word, bool removing, struct halt
     struct service_list_reply list;
     struct err err;
     cleanup_free char *resolved = NULL;
-    if (!*word || (!removing && cli_resolve(cli, word, true, &resolved, &err) < 0))
+    if (!*word ||
+        (!removing && resolve_name(cli, word, RESOLVE_STACK_OR_SERVICE, &resolved, &err) < 0))
         return false;
     struct filter_request filter = {.name = resolved ? resolved : word};
     const char *dot = strchr(filter.name, '.');

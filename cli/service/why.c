@@ -4,6 +4,7 @@
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/common/resolve.h"
 #include "cli/text/table.h"
 
 /* Two of the states that --json has always had are unclear in a table. */
@@ -92,7 +93,7 @@ static int run_why(struct cli *cli, const void *options, int words_n, char **wor
     struct why_reply reply;
     cleanup_free char *name = NULL;
     (void)options;
-    if (words_n > 0 && cli_resolve(cli, words[0], true, &name, err) < 0)
+    if (words_n > 0 && resolve_name(cli, words[0], RESOLVE_STACK_OR_SERVICE, &name, err) < 0)
         return err->code;
     struct filter_request request = {.name = name ? name : (char *)(uintptr_t) ""};
     if (cli_call(cli, "service.why", &request, &reply, err) < 0)
