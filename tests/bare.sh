@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # bare.sh DEBIAN...: the two commands of the README on a bare Debian 12 or 13, with their times and packages. Then the tests
-# run again as in a container. Debian 12 gets an archive of the last commit and no git, and Debian 13 a shallow clone.
+# run again as in a container. Debian 12 gets an archive of the last commit, and Debian 13 a shallow clone.
 set -e
 cd "$(dirname "$0")/.."
 unset CC CFLAGS LDFLAGS
@@ -46,8 +46,7 @@ for debian; do
     cp "${NODE_EXTRA_CA_CERTS:-/etc/ssl/certs/ca-certificates.crt}" "$root/authorities.crt"
     for name in COREPACK_NPM_REGISTRY npm_config_registry https_proxy; do [ -z "${!name:-}" ] || npm+=("$name=${!name}"); done
 
-    step "make check" inside "LAB_SUFFIX=${LAB_SUFFIX:-}$debian" make check
-    step "it left out nothing for lack of privileges" test "$(grep -c 'as in a container' "$root-make-check.log")" = 0
+    step "make check" inside "LAB_SUFFIX=${LAB_SUFFIX:-}$debian" make check STRICT=1
     step "make check in a container" confined make check
     step "it says what it left out there" grep 'main_paths.sh: namespaces cannot be created' "$root-make-check-in-a-container.log"
     # shellcheck disable=SC2016

@@ -12,8 +12,11 @@ export WHERRY_TEST_OBSTACLE PATH=$PWD/build/busybox:$PATH
 skips_of() { # skips_of NAME
     awk -v name="$1" '
         /^skip / {sub(/^[^:]*/, ""); reason = $0}
-        /^\[  SKIPPED \] [A-Za-z_0-9]*$/ && !seen[$4]++ {print "skip   " name ": " $4 reason; reason = ""}
-        END {if (reason) print "skip   " name reason}'
+        /^\[  SKIPPED \] [A-Za-z_0-9]*$/ && !seen[$4]++ {if (reason) cases[reason]++; else print "skip   " name ": " $4; reason = ""}
+        END {
+            if (reason) print "skip   " name reason
+            for (reason in cases) print "skip   " name ", " cases[reason] " of its cases" reason
+        }'
 }
 
 run() { # run PROGRAM COUNTS

@@ -6,6 +6,7 @@
 #include "base/fs/file.h"
 #include "base/reason.h"
 #include "runtime/common/internal.h"
+#include "tests/unit/obstacle.h"
 
 #include <fcntl.h>
 #include <sched.h>
@@ -162,7 +163,7 @@ static void a_waiting_task_does_not_start_on_a_copy_that_is_under_way(void **sta
 static void what_lies_under_a_mount_point_does_not_pass_for_the_disk(void **state)
 {
     (void)state;
-    if (!may_mount)
+    if (obstacle_reported() || !may_mount)
         skip();
     make_file("disk/db/stale");
     make_dir("real");

@@ -9,6 +9,7 @@
 #include "runtime/image/image_flight.h"
 #include "runtime/image/image_tree.h"
 #include "runtime/image/index/index.h"
+#include "tests/unit/obstacle.h"
 
 #include <fcntl.h>
 #include <setjmp.h>
@@ -228,6 +229,8 @@ static char *tree_of(struct fixture *f)
 /* Each change gives another digest. */
 static void test_a_tree_digest_sees_everything(void **state)
 {
+    if (obstacle_reported())
+        skip();
     struct fixture *f = *state;
     static const char *const changes[] = {
         "chmod 600 a",

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
+#include "tests/unit/obstacle.h"
 
 #include <fcntl.h>
 #include <glob.h>
@@ -248,6 +249,8 @@ int main(void)
         TEST(an_interrupted_move_inside_a_mounted_volume_is_finished),
         TEST(parallel_starts_on_a_mounted_volume_all_get_a_whole_copy),
     };
+    if (obstacle_reported())
+        return 0;
     if (unshare(CLONE_NEWNS) == 0) /* a failed case must leave no mount behind */
         mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL);
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -188,8 +188,10 @@ static void test_workers_do_not_inherit_the_priority_of_the_loop(void **state)
     bool raised = setpriority(PRIO_PROCESS, 0, plain - 1) == 0;
     queue(&lab, 1);
     end(&lab);
-    if (!raised)
+    if (!raised) {
+        puts("skip workers_test: a priority cannot be raised here");
         skip();
+    }
     assert_int_equal(lab.nice, plain);
 }
 
