@@ -217,6 +217,7 @@ struct err;
     X(CLUSTER_KEY_MISSING, "cluster_key_missing")                                                  \
     X(DISK_FULL, "disk_full")                                                                      \
     X(DISK_LOW, "disk_low")                                                                        \
+    X(DISK_SLOW, "disk_slow")                                                                      \
     X(DISK_QUOTA_WATCHED, "disk_quota_watched")                                                    \
     X(SWAP_LOW, "swap_low")                                                                        \
     X(SWAP_FAILED, "swap_failed")                                                                  \

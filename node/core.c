@@ -4,9 +4,11 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/bus/bus.h"
+#include "cluster/bus/bus_flush.h"
 #include "cluster/bus/link_latency.h"
 #include "cluster/raft/consensus.h"
 #include "cluster/raft/slow_link_timeouts.h"
+#include "cluster/raft/syncs.h"
 #include "node/api/daemon_state_for_api.h"
 #include "node/backup/state/daemon_state_for_backup.h"
 #include "node/cluster/join/daemon_state_for_join.h"
@@ -69,9 +71,16 @@ static struct pace_link on_link(void *arg, int64_t id)
                               .slack_ms = link.slack_ms};
 }
 
+static void on_flush(void *arg, int64_t id)
+{
+    const struct daemon *d = arg;
+    bus_flush(d->bus, id);
+}
+
 void core_start(struct daemon *d)
 {
     consensus_set_links(d->consensus, on_link, d);
+    syncs_start_notices(d->consensus, on_flush, d);
     d->reach->forward = forward_new(d);
     d->member->propose = propose_new(d);
     d->reach->read = read_barrier_new(d);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/bus/bus_flush.h"
 #include "cluster/bus/bus_internal.h"
 
 #include "base/base.h"
@@ -252,6 +253,13 @@ int bus_send(struct bus *bus, int64_t to, enum bus_kind kind, bool bulk, const v
         return ERR_BUSY;
     conn_queue(c, kind, data, len);
     return 0;
+}
+
+void bus_flush(struct bus *bus, int64_t id)
+{
+    const struct peer *p = peer_find(bus, id);
+    if (p && p->channels[CHANNEL_CONTROL].conn)
+        conn_try_flush(p->channels[CHANNEL_CONTROL].conn);
 }
 
 bool bus_is_connected(const struct bus *bus, int64_t id)

@@ -396,6 +396,25 @@ static bool write_out(struct conn *c)
     return true;
 }
 
+void conn_try_flush(struct conn *c)
+{
+    uv_os_fd_t fd;
+    if (!c->dirty || c->in_flight > 0 || uv_fileno((uv_handle_t *)&c->tcp, &fd) < 0)
+        return;
+    struct buf *out = tls_out(c->tls);
+    while (c->first && out->len < FLIGHT_MAX) {
+        size_t n = fill(c, c->bus->staging, sizeof(c->bus->staging));
+        if (tls_write(c->tls, c->bus->staging, n) < 0) {
+            shutdown(fd, SHUT_RDWR);
+            return;
+        }
+    }
+    uv_buf_t whole = uv_buf_init(out->data, (unsigned)out->len);
+    int written = uv_try_write((uv_stream_t *)&c->tcp, &whole, 1);
+    if (written > 0)
+        buf_consume(out, (size_t)written);
+}
+
 void conn_flush(struct conn *c)
 {
     if (c->state == CONN_CLOSED || c->state == CONN_CONNECT)

@@ -275,6 +275,8 @@ void conn_queue(struct conn *conn, unsigned kind, const void *data, size_t len);
 void conn_parse(struct conn *conn, const char *p, size_t n);
 /* Encrypt and write what waits. */
 void conn_flush(struct conn *conn);
+/* Write what the kernel takes now. The rest, and any failure, is left to the loop's next turn. */
+void conn_try_flush(struct conn *conn);
 /* Close, giving a reason for people. Fine when closed. */
 void conn_close(struct conn *conn, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* True when its key is @key. */

@@ -5,6 +5,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "base/time/clock.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -12,6 +13,7 @@
 enum {
     PROGRESS_DELAY_MS = 1000,
     PROGRESS_RETRY_MS = 10000,
+    PROGRESS_SYNCS = 3, /* the record of what was acknowledged, the file and its directory */
 };
 
 int consensus_code(int raft_code)
@@ -72,11 +74,13 @@ static int64_t known_committed(const struct consensus *c)
 static void progress_work(uv_work_t *work)
 {
     struct consensus *c = work->data;
+    const int64_t began_ns = clock_mono_ns();
     c->progress_err.code = 0;
     if (fdatasync(c->acknowledged_fd) < 0)
         err_errno(&c->progress_err, errno, "sync %s/acknowledged", c->dir);
     else
         progress_save(c->dir, c->progress_writing, &c->progress_err);
+    c->progress_sync_ms = (clock_mono_ns() - began_ns) / 1000000;
 }
 
 static void progress_written(struct consensus *c)
@@ -95,6 +99,9 @@ static void on_progress_written(uv_work_t *work, int status)
 {
     (void)status;
     struct consensus *c = work->data;
+    if (c->progress_err.code == 0)
+        sync_meter_add(&c->syncs.meter, PROGRESS_SYNCS, c->progress_sync_ms,
+                       (int64_t)c->io.time(&c->io));
     progress_written(c);
     consensus_wake(c);
 }

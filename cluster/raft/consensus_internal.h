@@ -14,7 +14,9 @@
  *     proposal.c     proposals: collected, batched, answered
  *     membership.c  add, assign, remove, transfer
  *     quiesce.c        no timer and no heartbeats while nothing changes
- *     slow_link_timeouts.c        longer timeouts on slow links
+ *     slow_link_timeouts.c        longer timeouts on slow links and disks
+ *     ballot.c      what a candidate does when its election times out
+ *     syncs.c       the syncs that block the loop: measured and announced
  *     read.c        reads: confirmed by a majority, answered once applied
  *
  * libraft is entered from four places: its own disk callbacks and timer, consensus_receive(), and
@@ -29,6 +31,8 @@
 #include "cluster/log/log_terms_and_configs.h"
 #include "cluster/raft/consensus.h"
 #include "cluster/raft/slow_link_timeouts.h"
+#include "cluster/raft/sync_meter.h"
+#include "cluster/raft/syncs.h"
 
 #include "base/buf.h"
 #include "base/err.h"
@@ -87,6 +91,7 @@ struct peer {
     bool reconnected;                   /* and has not confirmed that again */
     raft_index told_committed;          /* the commit index that it was sent last */
     uint64_t read_round;                /* the newest round in which it confirmed our term */
+    raft_term answered_term;            /* the last in which it granted or refused us its vote */
     raft_time heard_at;                 /* while we lead; 0: never */
     struct consensus_position position; /* that it told us last */
 };
@@ -178,6 +183,17 @@ struct pace {
     raft_time led_at;     /* when we last knew a leader */
     raft_time leader_due; /* when its silence begins */
     raft_time elected_at; /* when we began to lead */
+    unsigned failures;    /* our elections that timed out since we last knew a leader */
+};
+
+/* See syncs.h. */
+struct syncs {
+    syncs_flush_cb flush; /* NULL: we send no notices */
+    void *flush_arg;
+    raft_time began_at;
+    struct sync_meter meter;
+    struct sync_notice *notices; /* the last of each connected node */
+    size_t notices_n;
 };
 
 /* The state of one consensus. */
@@ -241,6 +257,8 @@ struct consensus {
     int64_t doubted_leader; /* it hung up or missed a beat: we vote for others. 0: none */
 
     struct pace pace;
+    struct syncs syncs;
+    struct raft_request_vote ballot; /* our last request for real votes */
 
     /* Rest. */
     bool resting;
@@ -337,6 +355,7 @@ struct consensus {
     int64_t progress_saved;
     int64_t progress_writing; /* 0: no write under way */
     raft_time progress_dirty_at;
+    int64_t progress_sync_ms; /* how long the last write took */
     uv_work_t progress_work;
     struct err progress_err;
 };
@@ -381,6 +400,8 @@ bool shim_is_installing(const struct consensus *consensus);
 bool shim_may_stand(const struct consensus *consensus);
 /* Tick in @in_ms, and every heartbeat from then on; 0: never. A test's disk ticks by itself. */
 void shim_set_timer(struct consensus *consensus, raft_time in_ms);
+/* Return true if our configuration makes us a voter. */
+bool shim_has_vote(const struct raft *raft);
 /* Stop believing in our leader, so that we vote for another. For a follower. */
 void shim_forget_leader(struct raft *raft);
 /* Tell libraft that @write has ended with @status, and free it. */
@@ -408,6 +429,30 @@ raft_time pace_slack(const struct consensus *consensus, raft_id id);
 void pace_expect_leader(struct consensus *consensus, raft_time at);
 /* A tick is due. True: it is not for libraft, which would start an election too early. */
 bool pace_skips_tick(struct consensus *consensus);
+/* Return true shortly after a slow sync. A pre-vote that waited for it would end the election that
+ * our vote has just decided. */
+bool pace_ignores_pre_votes(struct consensus *consensus);
+
+/* ballot.c */
+
+/* Return true while we are a candidate that has asked for real votes. */
+bool ballot_is_open(const struct consensus *consensus);
+/* Record a request for votes that we send, or an answer that we get. */
+void ballot_on_request(struct consensus *consensus, const struct raft_request_vote *request);
+void ballot_on_result(struct consensus *consensus, const struct raft_message *message);
+/* Call this when an open ballot has timed out. It returns true if it has asked again. Otherwise
+ * libraft must get the tick, and starts over. */
+bool ballot_extend(struct consensus *consensus);
+
+/* syncs.c */
+
+/* Call these around @count syncs on the loop. */
+void syncs_begin(struct consensus *consensus);
+void syncs_end(struct consensus *consensus, unsigned count);
+/* Record that node @id says that it is @blocked, or no longer. */
+void syncs_on_notice(struct consensus *consensus, int64_t id, bool blocked);
+/* Drop the notice of node @id. */
+void syncs_forget_node(struct consensus *consensus, int64_t id);
 
 /* raft_ids.c */
 
@@ -555,6 +600,8 @@ bool reads_are_late(struct consensus *consensus);
 bool reads_deliver(struct consensus *consensus);
 /* Give up all of them with @code. */
 void reads_give_up(struct consensus *consensus, int code);
+/* Send a notice of syncs.h to raft id @to. Returns what gate_send() does. */
+int reads_send_sync_notice(struct consensus *consensus, int64_t to, bool blocked);
 /* True for a message of reads; the others are raft's. */
 bool reads_is_message(const void *data, size_t len);
 /* A message of reads from member @from; hostile until checked. */

@@ -157,6 +157,8 @@ void consensus_on_peer(struct consensus *c, int64_t id, bool up)
     struct raft *r = &c->raft;
     if (c->failed || c->phase != RUNNING)
         return;
+    if (!up)
+        syncs_forget_node(c, id);
     bool leads_us = r->state == RAFT_FOLLOWER && id == consensus_leader(c);
     if (leads_us || r->state == RAFT_LEADER)
         quiesce_end(c);

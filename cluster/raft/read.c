@@ -15,6 +15,9 @@
  * Messages, numbers little-endian:
  *
  *     u32 magic "WHQ1" | u32 version | u32 type | u32 zero | u64 term | u64 round
+ *
+ * A confirmation of term 0, which nobody leads, is a notice of syncs.h: round 1 before the sync,
+ * and 0 after it. Older releases ignore that, but would warn about a new type.
  */
 #include "cluster/raft/consensus_internal.h"
 #include "store/store.h"
@@ -267,6 +270,12 @@ bool reads_is_message(const void *data, size_t len)
     return len >= 4 && get(data, 4) == MAGIC;
 }
 
+int reads_send_sync_notice(struct consensus *c, int64_t to, bool blocked)
+{
+    encode(TYPE_CONFIRM, 0, blocked, &c->message);
+    return gate_send(c, to, false, c->message.data, c->message.len);
+}
+
 static void on_ask(struct consensus *c, int64_t from, uint64_t term, uint64_t round)
 {
     /* In another term there is nothing to say: raft tells whoever is behind. */
@@ -296,6 +305,8 @@ void reads_receive(struct consensus *c, int64_t from, const void *data, size_t l
         shim_complain(c, from, "unsupported version of term check message");
     else if (type == TYPE_ASK)
         on_ask(c, from, term, round);
+    else if (type == TYPE_CONFIRM && term == 0)
+        syncs_on_notice(c, ids_node(c, from), round != 0);
     else if (type == TYPE_CONFIRM)
         on_confirm(c, from, term, round);
     else

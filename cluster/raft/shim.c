@@ -54,7 +54,7 @@ static void leave_it_to_others(struct consensus *c)
         c->raft.election_timer_start = now;
 }
 
-static bool has_vote(const struct raft *r)
+bool shim_has_vote(const struct raft *r)
 {
     for (unsigned i = 0; i < r->configuration.n; i++)
         if (r->configuration.servers[i].id == r->id)
@@ -75,7 +75,7 @@ void shim_forget_leader(struct raft *r)
 static void doubt_leader(struct consensus *c, raft_time now)
 {
     struct raft *r = &c->raft;
-    if (r->state != RAFT_FOLLOWER || r->follower_state.current_leader.id == 0 || has_vote(r) ||
+    if (r->state != RAFT_FOLLOWER || r->follower_state.current_leader.id == 0 || shim_has_vote(r) ||
         now - r->election_timer_start <
             2 * (raft_time)r->election_timeout + pace_slack(c, r->follower_state.current_leader.id))
         return;
@@ -376,4 +376,5 @@ void shim_release(struct consensus *c)
     raft_configuration_close(&c->put.configuration);
     buf_release(&c->message);
     free(c->peers);
+    free(c->syncs.notices);
 }

@@ -17,6 +17,10 @@
 #include <pthread.h>
 #include <utlist.h>
 
+enum {
+    TERM_SYNCS = 2, /* for a term or a vote: our record, and then libraft's file */
+};
+
 /* For consensus.acknowledged, its file, and changes of disk_generation. */
 static pthread_mutex_t record_lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -129,7 +133,9 @@ int promise_lower(struct consensus *c, uint64_t last)
     c->disk_last = last;
     if (c->acknowledged.index > last) {
         c->acknowledged.index = last;
+        syncs_begin(c);
         rv = acknowledged_write_synced(c->acknowledged_fd, &c->acknowledged, &err);
+        syncs_end(c, 1);
     }
     pthread_mutex_unlock(&record_lock);
     return rv < 0 ? fail(c, &err) : 0;
@@ -214,6 +220,7 @@ int promise_set_term(struct raft_io *io, raft_term term)
     struct consensus *c = shim_consensus(io);
     if (term == c->disk_term && !c->hazards.forgotten_votes)
         return 0;
+    syncs_begin(c);
     int rv = write_term(c, term, 0);
     if (rv == 0)
         rv = stored(c, c->inner.set_term(io, term));
@@ -222,6 +229,7 @@ int promise_set_term(struct raft_io *io, raft_term term)
         c->disk_vote = 0;
         promise_prepare_next_term(c);
     }
+    syncs_end(c, TERM_SYNCS);
     return refuse(c, rv);
 }
 
@@ -230,6 +238,7 @@ int promise_set_vote(struct raft_io *io, raft_id vote)
     struct consensus *c = shim_consensus(io);
     if (vote == c->disk_vote)
         return 0;
+    syncs_begin(c);
     int rv = write_term(c, c->disk_term, vote);
     if (rv == 0)
         rv = stored(c, c->inner.set_vote(io, vote));
@@ -237,5 +246,6 @@ int promise_set_vote(struct raft_io *io, raft_id vote)
         c->disk_vote = vote;
         promise_prepare_next_term(c);
     }
+    syncs_end(c, TERM_SYNCS);
     return refuse(c, rv);
 }

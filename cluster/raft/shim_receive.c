@@ -242,6 +242,7 @@ static bool check_message(struct consensus *c, struct raft_message *m)
         /* 0.22 takes over the term of one that comes late, which nobody is in. */
         if (c->raft.state != RAFT_CANDIDATE)
             return false;
+        ballot_on_result(c, m);
         learn_term(c, m);
         return true;
     case RAFT_APPEND_ENTRIES_RESULT:
@@ -249,7 +250,7 @@ static bool check_message(struct consensus *c, struct raft_message *m)
         return true;
     case RAFT_REQUEST_VOTE:
         if (m->request_vote.candidate_id == m->server_id)
-            return true;
+            return !m->request_vote.pre_vote || !pace_ignores_pre_votes(c);
         shim_complain(c, (int64_t)m->server_id, "vote requested on behalf of another node");
         return false;
     case RAFT_TIMEOUT_NOW:

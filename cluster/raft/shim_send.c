@@ -309,6 +309,8 @@ int shim_send(struct raft_io *io, struct raft_io_send *req, const struct raft_me
     if (message->type == RAFT_TIMEOUT_NOW)
         return transmit(c, message, 0, false) < 0 ? lose(c, req, cb)
                                                   : queue_callback(c, req, cb, 0);
+    if (message->type == RAFT_REQUEST_VOTE)
+        ballot_on_request(c, &message->request_vote);
     struct raft_message copy = *message;
     if (copy.type == RAFT_APPEND_ENTRIES_RESULT)
         claim_only_proven(c, &copy.append_entries_result);

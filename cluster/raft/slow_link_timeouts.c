@@ -7,6 +7,8 @@ enum {
     VOTERS_MAX = 16,
     ELECTION_RTTS = 2,  /* an attempt may take so many round trips longer than on a LAN */
     OPTIMISM_MS = 1500, /* without a leader; then the near voters are probably dead */
+    VOTE_SYNCS = 4,     /* to store a new term and a vote */
+    DOUBLINGS_MAX = 2,  /* of a candidate's timeout */
 };
 
 static raft_time now_of(struct consensus *c)
@@ -78,8 +80,7 @@ int64_t consensus_majority_rtt_ms(const struct consensus *c)
     return majority_rtt_ms(&e);
 }
 
-/* How much longer than on a LAN an attempt to elect somebody takes. */
-static raft_time election_extra(struct consensus *c)
+static raft_time link_extra(struct consensus *c)
 {
     struct electorate e = electorate_without(c, c->pace.leader);
     int64_t rtt_ms = majority_rtt_ms(&e);
@@ -92,11 +93,41 @@ static raft_time election_extra(struct consensus *c)
     return ELECTION_RTTS * (raft_time)MAX(rtt_ms, 0);
 }
 
+static raft_time disk_extra(struct consensus *c)
+{
+    const struct raft_configuration *members = &c->raft.configuration;
+    if (consensus_leader(c) != 0)
+        return 0;
+    for (unsigned i = 0; i < members->n; i++)
+        if (members->servers[i].role == RAFT_VOTER &&
+            syncs_block_node(c, ids_node(c, (int64_t)members->servers[i].id), c->pace.election_ms))
+            return VOTE_SYNCS * (raft_time)c->syncs.meter.last_ms;
+    return 0;
+}
+
+/* Pre-votes do not back off. They cost no sync, and fail for as long as a majority is away. */
+static raft_time back_off(const struct consensus *c)
+{
+    const unsigned doublings = ballot_is_open(c) ? MIN(c->pace.failures, DOUBLINGS_MAX) : 0;
+    return (raft_time)c->pace.election_ms * ((1U << doublings) - 1);
+}
+
+/* How much longer an attempt to elect somebody may take than on a LAN with fast disks. */
+static raft_time election_extra(struct consensus *c)
+{
+    return link_extra(c) + disk_extra(c) + back_off(c);
+}
+
 /* --- followers and candidates ----------------------------------------------------------------- */
 
 void pace_expect_leader(struct consensus *c, raft_time at)
 {
     c->pace.leader_due = at;
+}
+
+bool pace_ignores_pre_votes(struct consensus *c)
+{
+    return syncs_block_node(c, c->node_id, (int64_t)(c->pace.election_ms + link_extra(c)));
 }
 
 static bool follower_waits(struct consensus *c)
@@ -110,6 +141,7 @@ static bool follower_waits(struct consensus *c)
     if (leader != 0) {
         c->pace.leader = leader;
         c->pace.led_at = now;
+        c->pace.failures = 0;
     }
     if (slack && now > c->pace.leader_due + base + slack / 2)
         c->doubted_leader = consensus_leader(c);
@@ -127,14 +159,18 @@ static bool candidate_waits(struct consensus *c)
 {
     const struct raft *r = &c->raft;
     raft_time drawn = r->candidate_state.randomized_election_timeout, extra = election_extra(c);
-    return extra &&
-           now_of(c) - r->election_timer_start < drawn + extra * drawn / r->election_timeout;
+    if (now_of(c) - r->election_timer_start < drawn + extra * drawn / r->election_timeout)
+        return extra != 0;
+    if (!ballot_is_open(c))
+        return false;
+    c->pace.failures++;
+    return ballot_extend(c);
 }
 
 /* --- the leader ------------------------------------------------------------------------------- */
 
-/* True if we have a majority when the voters on slow links count until their slack has passed, and
- * there is such a voter. */
+/* True if we have a majority when the voters on slow links count until their slack has passed and
+ * those that wait for a sync count too, and there is such a voter. */
 static bool has_slow_majority(struct consensus *c)
 {
     const struct raft_configuration *members = &c->raft.configuration;
@@ -151,9 +187,10 @@ static bool has_slow_majority(struct consensus *c)
         }
         raft_time slack = pace_slack(c, server->id);
         raft_time heard_at = MAX(shim_peer(c, (int64_t)server->id)->heard_at, c->pace.elected_at);
-        bool counts = now - heard_at < c->pace.election_ms + slack;
+        bool blocked = syncs_block_node(c, ids_node(c, (int64_t)server->id), 0);
+        bool counts = blocked || now - heard_at < c->pace.election_ms + slack;
         heard += counts;
-        slow += counts && slack;
+        slow += blocked || (counts && slack);
     }
     return slow > 0 && heard > voters / 2;
 }
@@ -162,6 +199,7 @@ static void lead(struct consensus *c)
 {
     struct raft *r = &c->raft;
     c->pace.leader = 0;
+    c->pace.failures = 0;
     c->pace.led_at = now_of(c);
     if (has_slow_majority(c))
         r->election_timer_start = now_of(c);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * slow_link_timeouts - Raft's timeouts on slow links.
+ * slow_link_timeouts - Raft's timeouts on slow links and slow disks.
  *
  * libraft has one election timeout, which keeps its value for a LAN. Each node waits longer only
  * for the peers that are far from it, so one far node does not slow down a failover among the
@@ -10,6 +10,14 @@
  *    the follower is willing to vote for another candidate that has given up on the leader.
  *  - The random delay before an election grows with the round trip to the nearest majority.
  *  - A leader steps down only when it has not heard from a majority, even allowing for their slack.
+ *
+ * A slow disk counts only while a voter is waiting for it (syncs.h), so one that has recovered
+ * leaves no delay behind:
+ *
+ *  - A node without a leader gives that voter as long as its own vote would take.
+ *  - A leader counts that voter as heard.
+ *  - A candidate waits longer after each timeout, and keeps its term until a majority has answered
+ *    (ballot.c). That covers voters whose disks are slower than its own.
  *
  * Nothing that makes Raft safe depends on these times.
  *

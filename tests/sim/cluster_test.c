@@ -8,7 +8,7 @@
  *     cluster_test --without P …         the same without a precaution, by its name below
  *     cluster_test --staged NAME [SEED]  a staged day: new-leader, strangers, only-voter, rest,
  *                                        minority, plans, weak, weak-lan, weak-apart, weak-votes,
- *                                        weak-return
+ *                                        weak-return, slow-disks
  *
  * SIM_CLUSTER_DAYS=n makes the test run of so many days.
  */
@@ -20,6 +20,7 @@
 #include <cmocka.h>
 
 #include "cluster/sim.h"
+#include "cluster/slow_disks.h"
 #include "cluster/weak.h"
 
 #include "node/cluster/member/daemon_state_for_membership.h"
@@ -37,6 +38,7 @@ enum {
     FAULTS_WANTED = 100,
     PLAN_DAYS = 2,
     WEAK_DAYS = 1,
+    SLOW_DISK_DAYS = 2,
 };
 #else
 enum {
@@ -44,6 +46,7 @@ enum {
     FAULTS_WANTED = 10000,
     PLAN_DAYS = 20,
     WEAK_DAYS = 10,
+    SLOW_DISK_DAYS = SLOW_DISKS_CASES,
 };
 #endif
 
@@ -431,6 +434,9 @@ static struct sim_stats rest_for_a_day(const struct sim_options *options)
 
     lose_the_leader(s, false);
     come_to_rest(s);
+    /* The wait for the next beat would dominate the mean, so the seeds spread it evenly. */
+    run_for(s, CONSENSUS_REST_MS - s->now % CONSENSUS_REST_MS);
+    run_for(s, options->seed % PLAN_DAYS * CONSENSUS_REST_MS / PLAN_DAYS);
     lose_the_leader(s, true);
     come_to_rest(s);
     lose_the_majority(s);
@@ -596,6 +602,14 @@ static void a_site_behind_a_weak_link_returns_without_a_flood(void **state)
     live_weak(weak_returns, (WEAK_DAYS + 2) / 3);
 }
 
+static void slow_disks_elect_a_leader_and_leave_no_delay_behind(void **state)
+{
+    (void)state;
+    struct sim_stats mean = live_weak(slow_disks_fail_over, SLOW_DISK_DAYS);
+    if (SLOW_DISK_DAYS >= 10)
+        assert_in_range(mean.leaderless_ms[0], 1, 500);
+}
+
 static void a_seed_means_the_same_every_time(void **state)
 {
     (void)state;
@@ -699,6 +713,8 @@ static bool live_staged(const char *name, const struct sim_options *options)
         weak_moves_votes(options);
     else if (strcmp(name, "weak-return") == 0)
         weak_returns(options);
+    else if (strcmp(name, "slow-disks") == 0)
+        slow_disks_fail_over(options);
     else
         return false;
     return true;
@@ -758,6 +774,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(nodes_on_weak_links_elect_a_leader),
         cmocka_unit_test(votes_move_from_behind_weak_links),
         cmocka_unit_test(a_site_behind_a_weak_link_returns_without_a_flood),
+        cmocka_unit_test(slow_disks_elect_a_leader_and_leave_no_delay_behind),
         cmocka_unit_test(a_plan_is_what_the_deploy_does),
         cmocka_unit_test(a_cluster_keeps_its_promises_through_random_days),
     };

@@ -4,7 +4,8 @@
  *
  * Writes wait in a queue and reach the platter in order, each after a while. A crash writes some of
  * the queue's head, forgets the rest, and calls nobody back until the close. Term and vote are
- * written at once, as raft_uv does.
+ * written at once, as raft_uv does. On a slow disk that blocks the node: its clock jumps ahead, and
+ * it must not run until the world has caught up.
  */
 #ifndef WHERRY_TESTS_SIM_DISK_H
 #define WHERRY_TESTS_SIM_DISK_H
@@ -86,6 +87,8 @@ struct disk {
     uint64_t *seed;
     unsigned delay_ms, least_delay_ms; /* of a write: at most this more than that */
     bool lanes;                        /* false: all in one order */
+    unsigned sync_ms;                  /* what each sync adds */
+    raft_time blocked_until;
     /* durable */
     raft_term term;
     raft_id vote;
@@ -107,6 +110,18 @@ struct disk {
 static inline struct disk *disk_of(struct raft_io *io)
 {
     return io->impl;
+}
+
+/* The time as the disk's node sees it. */
+static inline raft_time disk_now(const struct disk *d)
+{
+    return d->blocked_until > *d->now ? d->blocked_until : *d->now;
+}
+
+static inline void disk_block(struct disk *d, unsigned syncs)
+{
+    if (d->sync_ms)
+        d->blocked_until = disk_now(d) + (raft_time)syncs * d->sync_ms;
 }
 
 static inline void disk_cut(struct disk *d, raft_index index)
@@ -229,7 +244,7 @@ static inline struct operation *operation_new(struct raft_io *io, enum lane lane
     op->lane = d->lanes ? lane : LANE_LOG;
     op->req = req;
     op->cb = cb;
-    op->due = *d->now + 1 + d->least_delay_ms + random_below(d->seed, d->delay_ms);
+    op->due = disk_now(d) + 1 + d->sync_ms + d->least_delay_ms + random_below(d->seed, d->delay_ms);
     for (; *at; at = &(*at)->next)
         if ((*at)->lane == op->lane && (*at)->due > op->due)
             op->due = (*at)->due;
@@ -369,18 +384,20 @@ static inline int disk_set_term(struct raft_io *io, raft_term term)
     d->forgot_vote |= term == d->term && d->vote != 0;
     d->term = term;
     d->vote = 0;
+    disk_block(d, 2); /* our record, and libraft's file */
     return 0;
 }
 
 static inline int disk_set_vote(struct raft_io *io, raft_id vote)
 {
     disk_of(io)->vote = vote;
+    disk_block(disk_of(io), 2);
     return 0;
 }
 
 static inline raft_time disk_time(struct raft_io *io)
 {
-    return *disk_of(io)->now;
+    return disk_now(disk_of(io));
 }
 
 static inline int disk_random(struct raft_io *io, int min, int max)
@@ -467,6 +484,7 @@ static inline void disk_step(struct disk *d)
 static inline void disk_crash(struct disk *d, unsigned keep)
 {
     d->crashed = true;
+    d->blocked_until = 0;
     for (struct operation *op = d->operations; op && keep > 0; op = op->next, keep--)
         operation_write(d, op);
 }

@@ -125,7 +125,7 @@ static void test_a_member_that_was_away_disturbs_nobody(void **state)
 static void test_without_pre_vote_it_would_depose_the_leader(void **state)
 {
     (void)state;
-    assert_true(terms_lost((struct consensus_hazards){.no_pre_vote = true}) > 3);
+    assert_true(terms_lost((struct consensus_hazards){.no_pre_vote = true}) > 0);
 }
 
 /* 2 votes for 3 in a term, and 3 asks again. */

@@ -11,6 +11,7 @@
 #include "cluster/pki/authority.h"
 #include "cluster/pki/identity.h"
 #include "cluster/raft/consensus.h"
+#include "cluster/raft/syncs.h"
 #include "node/api/api.h"
 #include "node/api/cluster/docker_copies.h"
 #include "node/backup/state/backup_schedule.h"
@@ -37,6 +38,7 @@
 #include "node/monitor/status/diagnose_offsite.h"
 #include "node/monitor/status/diagnose_quotas.h"
 #include "node/monitor/status/diagnose_restore_advice.h"
+#include "node/monitor/status/diagnose_slow_disk.h"
 #include "node/monitor/status/diagnose_tunnels.h"
 #include "node/monitor/status/diagnose_volume_copies.h"
 #include "node/monitor/status/diagnose_volume_owners.h"
@@ -58,6 +60,7 @@
 
 enum {
     ANSWER_MS = 500,      /* after their own check of ports */
+    SYNC_ENDED_MS = 900,  /* less than any call waits, so that sync was during the call */
     HUNG_MOUNT_MS = 5000, /* a NAS may just be spinning up its disks */
     HUNG_MOUNTS_MAX = 16,
 };
@@ -205,6 +208,13 @@ static void judge_own_clock(const struct daemon *d, struct health_reply *reply)
                  "its clock is not set (it shows %.10s), so it issues no certificates", now);
 }
 
+/* This comes last, because an election may measure the disk while the other checks run. */
+static void judge_syncs(const struct daemon *d, struct health_reply *reply)
+{
+    if (d->waiters && !d->stopping)
+        diagnose_slow_disk(d->name, syncs_slow_ms(d->consensus), reply);
+}
+
 static void judge_self(struct daemon *d, const struct caller *caller, struct health_reply *reply)
 {
     struct network_status_reply net = {0};
@@ -262,7 +272,10 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
 struct answer {
     struct asking *asking;
     int64_t id;
-    char *silence; /* why none came */
+    char *name;
+    bool asked_again;
+    char *silence;   /* why none came */
+    bool leaderless; /* it runs, but cannot check the caller's token without a leader */
     struct health_reply reply;
 };
 
@@ -271,6 +284,7 @@ struct asking {
     struct answer *answers; /* of all members, by id; the first is this one's own */
     size_t n;
     size_t waiting;
+    int64_t wait_ms; /* for each answer */
 };
 
 static const struct answer *answer_of(const struct asking *a, int64_t id)
@@ -281,9 +295,23 @@ static const struct answer *answer_of(const struct asking *a, int64_t id)
     return NULL;
 }
 
+static bool was_blocked(const struct daemon *d, int64_t id)
+{
+    return d->waiters && !d->stopping && syncs_block_node(d->consensus, id, SYNC_ENDED_MS);
+}
+
+static bool was_any_blocked(const struct asking *a)
+{
+    for (size_t i = 0; i < a->n; i++)
+        if (was_blocked(a->call->daemon, a->answers[i].id))
+            return true;
+    return false;
+}
+
 static void asking_free(struct asking *a)
 {
     for (size_t i = 0; i < a->n; i++) {
+        free(a->answers[i].name);
         free(a->answers[i].silence);
         record_release(&health_reply_type, &a->answers[i].reply);
     }
@@ -334,7 +362,7 @@ static void count_voters(struct daemon *d, const struct asking *a, struct diagno
         bool votes = m->in_raft && m->role == ROLE_VOTER;
         full += m->in_store && !m->witness;
         voters_full += votes && !m->witness;
-        c->voters_reached += votes && answer && !answer->silence;
+        c->voters_reached += votes && answer && (!answer->silence || answer->leaderless);
     }
     c->pair = full == 2 && voters_full == 1;
     standings_release(&s);
@@ -452,6 +480,8 @@ static void conclude(struct asking *a)
     for (size_t i = 0; i < a->n; i++)
         take_findings(&a->answers[i].reply, &reply);
     diagnose_ports(&reply);
+    judge_syncs(d, &reply);
+    diagnose_slow_disk_election(was_any_blocked(a), &reply);
     diagnose_encryption_merge(&reply);
     diagnose_end(&reply);
     plan_release(&plan);
@@ -461,10 +491,19 @@ static void conclude(struct asking *a)
     asking_free(a);
 }
 
+static void ask_for_health(struct answer *answer);
+
 static void on_answer(void *arg, const struct err *failed, const struct reply *reply)
 {
     struct answer *answer = arg;
+    struct daemon *d = answer->asking->call->daemon;
     struct err err = *failed;
+    /* Our own sync may have used up the time. */
+    if (err.code == ERR_TIMEOUT && !answer->asked_again && was_blocked(d, d->id)) {
+        answer->asked_again = true;
+        ask_for_health(answer);
+        return;
+    }
     if (err.code == 0 && reply_get_err(reply, &err) == 0)
         record_decode(&health_reply_type, reply->body.data, reply->body.len, false, &answer->reply,
                       &err);
@@ -473,28 +512,37 @@ static void on_answer(void *arg, const struct err *failed, const struct reply *r
         diagnose_add(&answer->reply, REASON_DISK_FULL, FINDING_WARNING, "member", err.object,
                      "free disk space on that node",
                      "its disk is full; it accepts no changes and no tokens until space is freed");
+    else if (failed->code != 0 && was_blocked(d, answer->id))
+        diagnose_slow_disk_blocks(answer->name, &answer->reply);
     else if (err.code != 0)
         answer->silence = str_copy(err.reason == REASON_NO_LEADER ? "it has no leader"
                                    : err.code == ERR_UNAVAILABLE  ? "it is unreachable"
                                    : err.code == ERR_TIMEOUT      ? "it is not responding"
                                                                   : err.msg);
+    answer->leaderless = err.code != 0 && err.reason == REASON_NO_LEADER;
     if (--answer->asking->waiting == 0)
         conclude(answer->asking);
 }
 
+static void ask_for_health(struct answer *answer)
+{
+    const struct api_call *c = answer->asking->call;
+    struct call call = {.verb = (char *)(uintptr_t)c->verb->name, .token = c->caller.secret};
+    forward_call(c->daemon->reach->forward, answer->id, &call, answer->asking->wait_ms, on_answer,
+                 answer);
+}
+
 static void ask_others(struct asking *a, const struct node *nodes, size_t n)
 {
-    const int64_t wait_ms = portcheck_time_ms(a->call->daemon, nodes, n) + ANSWER_MS;
+    a->wait_ms = portcheck_time_ms(a->call->daemon, nodes, n) + ANSWER_MS;
     struct api_call *c = a->call;
     for (size_t i = 0; i < n; i++)
         if (nodes[i].id != c->daemon->id)
-            a->answers[a->n++] = (struct answer){.asking = a, .id = nodes[i].id};
+            a->answers[a->n++] =
+                (struct answer){.asking = a, .id = nodes[i].id, .name = str_copy(nodes[i].name)};
     a->waiting += a->n - 1;
-    for (size_t i = 1; i < a->n; i++) {
-        struct call call = {.verb = (char *)(uintptr_t)c->verb->name, .token = c->caller.secret};
-        forward_call(c->daemon->reach->forward, a->answers[i].id, &call, wait_ms, on_answer,
-                     &a->answers[i]);
-    }
+    for (size_t i = 1; i < a->n; i++)
+        ask_for_health(&a->answers[i]);
 }
 
 /* One of this node's own checks has ended. */
@@ -508,6 +556,7 @@ static void on_checked(void *arg)
         conclude(a);
         return;
     }
+    judge_syncs(a->call->daemon, own);
     diagnose_end(own);
     api_reply(a->call, own);
     asking_free(a);
@@ -517,7 +566,8 @@ static void on_checked(void *arg)
 static void on_ports(void *arg, const char *const *closed, size_t n)
 {
     struct asking *a = arg;
-    for (size_t i = 0; i < n && !a->call->daemon->stopping; i++)
+    const struct daemon *d = a->call->daemon;
+    for (size_t i = 0; i < n && !d->stopping && !was_blocked(d, d->id); i++)
         diagnose_closed(closed[i], &a->answers[0].reply);
     on_checked(a);
 }

@@ -8,6 +8,7 @@
 #include "cluster/bus/bus.h"
 #include "cluster/bus/link_latency.h"
 #include "cluster/raft/consensus.h"
+#include "cluster/raft/syncs.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/detect_container_net_cutoff.h"
 #include "node/cluster/member/leader_placement.h"
@@ -257,7 +258,9 @@ static void judge(struct heartbeat *h, const struct node *node, int64_t now)
     struct seen *seen = seen_of(h, node->id);
     if (node->id == h->daemon->id)
         seen->last_ms = now;
-    bool up = now - seen->last_ms < ttl_ms(h, node->id);
+    /* A node sends no beat while it stores a new term, which takes seconds on a slow disk. */
+    bool up = now - seen->last_ms < ttl_ms(h, node->id) ||
+              syncs_block_node(h->daemon->consensus, node->id, 2 * (int64_t)HEARTBEAT_MS);
     if (seen->reporting)
         return;
     const bool unreachable = unreachable_judge(&h->unreachable, node, h->nodes, h->nodes_n, now) &&

@@ -6,6 +6,7 @@
 #include "sim.h"
 
 #include "cluster/bus/bus.h"
+#include "cluster/bus/bus_flush.h"
 #include "cluster/bus/link_meter.h"
 #include "cluster/rpc/wire.h"
 #include "node/cluster/member/clocks.h"
@@ -68,7 +69,8 @@ static void enqueue(struct sim *s, struct parcel *p)
 {
     struct parcel **at = &s->parcels;
     raft_time *last = &s->last_due[p->from][p->to][p->lane];
-    p->due = s->now + 1 + sim_below(s, s->latency_ms) + transit_ms(s, p->from, p->to);
+    p->due = disk_now(&s->members[p->from].disk) + 1 + sim_below(s, s->latency_ms) +
+             transit_ms(s, p->from, p->to);
     if (p->due < *last)
         p->due = *last;
     *last = p->due;
@@ -102,6 +104,12 @@ static void post(struct member *from, int64_t to, int kind, bool bulk, const voi
             memcpy(p->data, data, len);
         enqueue(s, p);
     }
+}
+
+/* Messages leave at once here. */
+void bus_flush(struct bus *bus, int64_t id)
+{
+    (void)bus, (void)id;
 }
 
 int bus_send(struct bus *bus, int64_t to, enum bus_kind kind, bool bulk, const void *data,
@@ -393,8 +401,8 @@ static void look_after(struct sim *s, struct member *a, struct member *b)
             bus_reset(s, a->id, b->id);
         return;
     }
-    if (!a->running || !b->running || s->now < s->dial_at[a->id][b->id] ||
-        s->now < a->paused_until || s->now < b->paused_until)
+    if (!a->running || !b->running || s->now < s->dial_at[a->id][b->id] || member_is_stalled(a) ||
+        member_is_stalled(b))
         return;
     s->dial_at[a->id][b->id] = s->now + (known ? 1 + sim_below(s, DIAL_MS) : DIAL_MS);
     if (s->links[a->id][b->id] != LINK_OPEN || s->links[b->id][a->id] != LINK_OPEN)
@@ -437,6 +445,7 @@ void bus_on_crash(struct member *m)
 void bus_on_start(struct member *m)
 {
     drop(m->sim, m->id, 0);
+    memset(m->sim->last_due[m->id], 0, sizeof(m->sim->last_due[m->id]));
 }
 
 void bus_free(struct sim *s)

@@ -18,6 +18,7 @@ const char *const fault_names[FAULT_MAX] = {
     [FAULT_DELAY] = "times of delay",
     [FAULT_RESET] = "connections reset",
     [FAULT_SLOW_DISK] = "slow disks",
+    [FAULT_SLOW_SYNCS] = "times of slow syncs",
     [FAULT_STUCK_DISK] = "stuck disks",
     [FAULT_FULL_DISK] = "full disks",
     [FAULT_CLOCK] = "clocks set",
@@ -26,11 +27,11 @@ const char *const fault_names[FAULT_MAX] = {
 
 /* How often each comes, of 100. */
 static const unsigned char weights[FAULT_MAX] = {
-    [FAULT_KILL] = 10,     [FAULT_POWER] = 8,      [FAULT_TORN] = 8,      [FAULT_PAUSE] = 10,
-    [FAULT_CUT] = 6,       [FAULT_ONE_WAY] = 6,    [FAULT_ISOLATE] = 6,   [FAULT_SPLIT] = 4,
-    [FAULT_LOSS] = 4,      [FAULT_DOUBLES] = 4,    [FAULT_DELAY] = 4,     [FAULT_RESET] = 12,
-    [FAULT_SLOW_DISK] = 6, [FAULT_STUCK_DISK] = 3, [FAULT_FULL_DISK] = 3, [FAULT_CLOCK] = 2,
-    [FAULT_TRANSFER] = 4,
+    [FAULT_KILL] = 10,     [FAULT_POWER] = 8,      [FAULT_TORN] = 8,       [FAULT_PAUSE] = 10,
+    [FAULT_CUT] = 6,       [FAULT_ONE_WAY] = 6,    [FAULT_ISOLATE] = 6,    [FAULT_SPLIT] = 4,
+    [FAULT_LOSS] = 4,      [FAULT_DOUBLES] = 4,    [FAULT_DELAY] = 4,      [FAULT_RESET] = 10,
+    [FAULT_SLOW_DISK] = 4, [FAULT_SLOW_SYNCS] = 4, [FAULT_STUCK_DISK] = 3, [FAULT_FULL_DISK] = 3,
+    [FAULT_CLOCK] = 2,     [FAULT_TRANSFER] = 4,
 };
 
 static raft_time in(struct sim *s, unsigned least, unsigned most)
@@ -93,6 +94,8 @@ static bool spoil_disk(struct sim *s, struct member *m, enum fault how)
     m->disk_until = in(s, 300, 4000);
     if (how == FAULT_SLOW_DISK)
         m->disk.delay_ms = 20 + sim_below(s, 300);
+    else if (how == FAULT_SLOW_SYNCS)
+        m->disk.sync_ms = 50 + sim_below(s, sim_chance(s, 20) ? 3000 : 500);
     else if (how == FAULT_STUCK_DISK)
         m->disk.least_delay_ms = 500 + sim_below(s, 4000);
     else if (m->running)
@@ -156,6 +159,7 @@ static bool inject(struct sim *s, enum fault what)
         bus_reset(s, m->id, other->id);
         return true;
     case FAULT_SLOW_DISK:
+    case FAULT_SLOW_SYNCS:
     case FAULT_STUCK_DISK:
     case FAULT_FULL_DISK:
         return spoil_disk(s, m, what);
@@ -163,7 +167,7 @@ static bool inject(struct sim *s, enum fault what)
         m->skew_ms = (int64_t)sim_below(s, 10000) - 5000;
         return true;
     case FAULT_TRANSFER:
-        if (!m->running || !m->ready || s->now < m->paused_until)
+        if (!m->running || !m->ready || member_is_stalled(m))
             return false;
         clock_enter(s, m);
         consensus_transfer(m->d->consensus);
@@ -190,7 +194,7 @@ static void end_faults(struct sim *s)
         if (m->disk_until && s->now >= m->disk_until) {
             m->disk_until = 0;
             m->disk.delay_ms = 5;
-            m->disk.least_delay_ms = 0;
+            m->disk.least_delay_ms = m->disk.sync_ms = 0;
             m->disk.fault = 0;
         }
         for (int to = 1; to <= s->n; to++)

@@ -159,10 +159,15 @@ static bool timer_is_due(const struct member *m)
     return uv_backend_timeout(&m->d->loop) == 0;
 }
 
+bool member_is_stalled(const struct member *m)
+{
+    return m->sim->now < m->paused_until || m->sim->now < m->disk.blocked_until;
+}
+
 void member_step(struct member *m)
 {
     struct sim *s = m->sim;
-    if (!m->running || s->now < m->paused_until)
+    if (!m->running || member_is_stalled(m))
         return;
     clock_enter(s, m);
     uv_update_time(&m->d->loop);

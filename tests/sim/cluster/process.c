@@ -33,9 +33,10 @@ int clock_gettime(clockid_t id, struct timespec *t)
 {
     if (!world)
         return (int)syscall(SYS_clock_gettime, id, t);
-    int64_t ms = BOOT_MS + (int64_t)world->now;
+    const int64_t now = (int64_t)(observer ? disk_now(&observer->disk) : world->now);
+    int64_t ms = BOOT_MS + now;
     if (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE)
-        ms = WALL_MS + (int64_t)world->now + (observer ? observer->skew_ms : 0);
+        ms = WALL_MS + now + (observer ? observer->skew_ms : 0);
     t->tv_sec = (time_t)(ms / 1000);
     t->tv_nsec = (long)(ms % 1000) * 1000000;
     return 0;

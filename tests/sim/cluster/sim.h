@@ -15,6 +15,7 @@
  *              request id, at any member
  *   faults.c   what goes wrong
  *   weak.c     staged runs on slow and lossy links
+ *   slow_disks.c  a staged run with slow syncs
  *   foretold.c whether plans come true
  *   checks.c   what must hold, after each entry that any member applies and after each step
  *
@@ -116,6 +117,7 @@ enum fault {
     FAULT_DELAY,
     FAULT_RESET,
     FAULT_SLOW_DISK,
+    FAULT_SLOW_SYNCS, /* they also block the loop */
     FAULT_STUCK_DISK,
     FAULT_FULL_DISK,
     FAULT_CLOCK,
@@ -223,6 +225,8 @@ void clock_enter(struct sim *s, const struct member *member);
 void member_start(struct member *m, bool bootstrap);
 /* End it at once. @mode: FAULT_KILL, FAULT_POWER or FAULT_TORN. */
 void member_crash(struct member *m, enum fault mode);
+/* Return true while it is paused, or its loop waits for a sync. */
+bool member_is_stalled(const struct member *m);
 /* Run what is due on it. */
 void member_step(struct member *m);
 /* Have it run in the next step. */

@@ -3,6 +3,7 @@
 #include "world.h"
 
 #include "cluster/bus/bus.h"
+#include "cluster/bus/bus_flush.h"
 #include "cluster/bus/link_latency.h"
 #include "cluster/pki/identity.h"
 
@@ -115,6 +116,12 @@ const char *bus_remote(const struct bus *bus, int64_t id)
     static char text[32];
     snprintf(text, sizeof(text), "10.0.0.%d:7400", machine_of(bus, id) + 1);
     return bus_is_connected(bus, id) ? text : NULL;
+}
+
+/* Messages leave at once here. */
+void bus_flush(struct bus *bus, int64_t id)
+{
+    (void)bus, (void)id;
 }
 
 int bus_send(struct bus *bus, int64_t to, enum bus_kind kind, bool bulk, const void *data,

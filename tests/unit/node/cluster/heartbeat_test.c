@@ -64,6 +64,11 @@ struct consensus_position consensus_position(const struct consensus *c)
     (void)c;
     return (struct consensus_position){0};
 }
+bool syncs_block_node(struct consensus *c, int64_t id, int64_t within_ms)
+{
+    (void)c, (void)id, (void)within_ms;
+    return false;
+}
 struct link bus_link(const struct bus *bus, int64_t id)
 {
     (void)bus, (void)id;
