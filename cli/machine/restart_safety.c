@@ -236,7 +236,8 @@ static bool has_data(const struct service_info *service)
 }
 
 /* A reboot stops every task, so only its data is a reason to leave one where it is. Otherwise one
- * also stays if moving it would stop it first, or go against its file. */
+ * also stays if moving it would stop it first, or if its file does not ask for moves, which erase
+ * the files that it has written. */
 static bool must_stay(const struct service_info *service, bool reboot)
 {
     const struct spec *spec = &service->spec;
@@ -247,7 +248,8 @@ static bool must_stay(const struct service_info *service, bool reboot)
     for (size_t i = 0; i < spec->ports_n; i++)
         if (spec->ports[i].mode == PORT_HOST)
             return true;
-    return writes_unbound(spec, true) || spec->single || spec->no_rebalance || *spec_beside(spec);
+    return writes_unbound(spec, true) || spec->single || !spec->wants_rebalance ||
+           *spec_beside(spec);
 }
 
 static int move(struct machine *m, const struct task_info *t, bool reboot, struct err *err)

@@ -27,9 +27,9 @@ int restart_safety_ask_key(struct machine *m, struct err *err);
 /* List the services with their current health. The other steps take this list as @before. */
 int restart_safety_note(struct cli *cli, struct service_list_reply *ret, struct err *err);
 
-/* Move the task (container) of each single-replica service off @m, starting its replacement first.
- * A task that has a volume, or that no other node can run, stays and keeps running while the daemon
- * restarts. */
+/* Move the task (container) of each single-replica service with 'rebalance: true' off @m, starting
+ * its replacement first. A task that has a volume, or that no other node can run, stays and keeps
+ * running while the daemon restarts. */
 int restart_safety_vacate(struct machine *m, const struct service_list_reply *before,
                           struct err *err);
 

@@ -351,7 +351,7 @@ const struct command command_upgrade = {
     .summary = "upgrade nodes one at a time, rolling back on failure",
     .details = "Upload new binaries over ssh to all nodes, or to the given ones, then restart\n"
                "the daemons one at a time. Containers keep running. A service's only replica is\n"
-               "moved to another node first, unless it or its image has a volume.\n\n"
+               "moved to another node first if it has 'rebalance: true' and no volume.\n\n"
                "The packages that the new version needs are installed first, as by 'wherry\n"
                "machine add'. At the end each node runs 'wherry machine check'. What fails in\n"
                "these two steps is reported, but does not fail the upgrade.\n\n"

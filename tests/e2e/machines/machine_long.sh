@@ -67,7 +67,7 @@ echo "     Requests meanwhile: $(awk '/requests in/ {n += $1} END {print n}' "$L
 none_failed() { [ "$(cat "$LAB_RUN"/*.wrk | grep -cE '[0-9]{3} requests in')" = 3 ] && ! grep -E 'errors|Non-2xx' "$LAB_RUN"/*.wrk; }
 test_case "no request failed" none_failed
 test_case "replicas ran on" [ "$(ids shop.many)" = "$many" ]
-test_case "the only replica moved" [ "$(ids shop.one)" != "$one" ]
+test_case "so did the only replica of a service" equal "$(ids shop.one)" "$one"
 restart_and_read() { laptop restart shop.notes >/dev/null && laptop exec shop.notes cat /data/note; }
 test_case "the data in a VOLUME survives the upgrade and the next restart" prints '^kept$' restart_and_read
 test_case "an older release is refused" says 'is older' laptop upgrade --from previous n1
