@@ -147,9 +147,9 @@ static void end_unknown(struct proposal *q)
                 "this node was removed from the cluster: stop its daemon, delete %s and join again",
                 d->data_dir);
     else if (consensus_leader(d->consensus) == 0)
-        err_set_reason(
-            &result.err, ERR_UNAVAILABLE, REASON_NO_LEADER, NULL,
-            "the cluster has no leader: too few voters are reachable (see 'wherry status')");
+        err_set_reason(&result.err, ERR_UNAVAILABLE, REASON_NO_LEADER, NULL,
+                       "the cluster has no leader: too few voters are reachable, or they are still "
+                       "electing one (see 'wherry status')");
     else if (q->busy.code != 0)
         result.err = q->busy;
     else

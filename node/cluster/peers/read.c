@@ -79,9 +79,9 @@ static void explain(const struct read_barrier *b, struct err *err)
                 "this node was removed from the cluster: stop its daemon, delete %s and join again",
                 d->data_dir);
     else if (consensus_leader(d->consensus) == 0)
-        err_set_reason(
-            err, ERR_UNAVAILABLE, REASON_NO_LEADER, NULL,
-            "the cluster has no leader: too few voters are reachable (see 'wherry status')");
+        err_set_reason(err, ERR_UNAVAILABLE, REASON_NO_LEADER, NULL,
+                       "the cluster has no leader: too few voters are reachable, or they are still "
+                       "electing one (see 'wherry status')");
     else
         err_set(err, ERR_UNAVAILABLE,
                 "the leader did not confirm its leadership in time (see 'wherry status')");
