@@ -87,7 +87,7 @@ STAGED_RUN(an_only_replica_is_rebalanced_only_if_its_file_asks)
 
     deploy_only_replicas("x-wherry: {rebalance: true}");
     within(90, running_on(N2) == 1 && running_on(N1) == 0);
-    expect(lines(succeeds(N1, "cluster events app.web"), REBALANCING_EVENT) == 1);
+    expect(lines(succeeds(N1, "cluster events app.web"), "has more free capacity") == 1);
 }
 
 static void deploy_beside_vpn(const char *keys_of_web)

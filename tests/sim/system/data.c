@@ -120,8 +120,9 @@ static void begin_anew(struct dataset *d)
     d->promised = d->mirrored = false;
 }
 
-/* A deploy asks before it replaces a file that a program has changed, and users say --yes. */
-static bool was_set_aside(const struct dataset *d, const struct box *b)
+/* A deploy asks before it replaces a file that a program has changed, and users say --yes.
+ * Until the old task stops, it appends its later rows to the new file, which now has @current. */
+static bool was_set_aside(const struct dataset *d, const struct box *b, const char *current)
 {
     cleanup_free char *directory = machine_path(b->machine, b->mount.source);
     for (int version = 1; guarantees_effects() & DEPLOYS; version++) {
@@ -129,7 +130,9 @@ static bool was_set_aside(const struct dataset *d, const struct box *b)
         cleanup_buf struct buf rows = BUF_INIT;
         if (file_read(path, ROWS_MAX, &rows, NULL) < 0)
             break;
-        if (!lacks_rows(d, str_or_empty(rows.data), NEVER))
+        const int64_t kept_end = d->first_row + count_rows(d, str_or_empty(rows.data), NEVER);
+        const int64_t later = count_rows(d, current, NEVER) - count_rows(d, current, kept_end);
+        if (!lacks_rows(d, str_or_empty(rows.data), kept_end) && kept_end + later >= d->next_row)
             return true;
     }
     return false;
@@ -152,7 +155,8 @@ void data_on_start(const struct box *b, const char *rows)
     }
     /* An anonymous volume does not wait for a node that seems lost. */
     const bool failed_over = kind_of(d->target) == ANONYMOUS && guarantees_effects() & FAULT;
-    if (lacks_rows(d, rows, d->needed) && !failed_over && !d->promised && !was_set_aside(d, b))
+    if (lacks_rows(d, rows, d->needed) && !failed_over && !d->promised &&
+        !was_set_aside(d, b, rows))
         report("loses-writes", d->target, d->service,
                *rows ? "lacks acknowledged rows" : "starts empty");
     else if (d->needed == NEVER && orphans_n < ORPHANS_MAX) {

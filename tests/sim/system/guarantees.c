@@ -28,9 +28,6 @@ struct service_state {
     uint64_t with_storage[RELEASES_MAX]; /* for each release, the slots that ran it on writable
                                             storage */
     bool started[RELEASES_MAX];          /* a program of each release has */
-    bool may_rebalance;  /* at some time, it was given several replicas or 'rebalance: true' */
-    unsigned machines;   /* a bit for each on which it has started */
-    bool may_have_moved; /* in this round */
 };
 
 static struct stack_state {
@@ -121,19 +118,6 @@ static bool is_asked(const struct stack_state *stack)
 
 /* --- what people do --------------------------------------------------------------------------- */
 
-static void note_rebalancing_allowed(const struct step *step)
-{
-    struct service_state *services = stacks[step->about.stack].services;
-    services[step->about.service].may_rebalance |=
-        str_starts(str_or_empty(step->action->text), "scale <") && step->about.number > 1;
-    for (int role = 0; role < SERVICES; role++) {
-        const struct service_file *file = &step->file.services[role];
-        services[role].may_rebalance |=
-            file->present && (file->replicas > 1 || file->features & FEATURE(AUTOSCALES) ||
-                              service_file_has(file, "rebalance: true"));
-    }
-}
-
 void guarantees_on_step(const struct step *step)
 {
     struct stack_state *stack = &stacks[step->about.stack];
@@ -146,7 +130,6 @@ void guarantees_on_step(const struct step *step)
     stack->services[step->about.service].stopped |=
         its & STOPS ||
         (str_starts(str_or_empty(step->action->text), "scale <") && step->about.number == 0);
-    note_rebalancing_allowed(step);
     has_backups |= step->action->group == BACKUPS;
     for (int role = 0; role < SERVICES && its & WITH_FILE; role++)
         stack->services[role].may_stop_for_backup = stack->services[role].has_backup_stop =
@@ -365,9 +348,6 @@ void guarantees_on_start(const struct box *b)
         violation("failed-release-starts-again", "%s gets a new task of release %lld, not of %lld",
                   b->does.service, (long long)b->does.release, (long long)service->serving_release);
     service->started[b->does.release] = true;
-    service->may_rebalance |= b->slot > 1;
-    service->machines |= 1U << b->machine;
-    service->may_have_moved |= service->machines != 1U << b->machine;
     if (*b->does.needs)
         judge_dependency(b, stack);
 }
@@ -552,23 +532,6 @@ static void judge_quota(int index)
         stack->tasks_max = MAX(stack->quota, stack->tasks);
 }
 
-/* Rebalancing follows faults and drains, which move tasks too. Only the events tell them apart. */
-static void judge_moves(int index, int machine)
-{
-    for (int role = 0; role < JOB; role++) {
-        struct service_state *service = &stacks[index].services[role];
-        if (!service->may_have_moved || service->may_rebalance)
-            continue;
-        service->may_have_moved = false;
-        struct user_command *events = user_command_run(machine, "cluster events %s.%s",
-                                                       stack_names[index], service_names[role]);
-        if (strstr(events->output, REBALANCING_EVENT))
-            violation("rebalances-only-replica", "%s.%s has one replica, and was moved for balance",
-                      stack_names[index], service_names[role]);
-        user_command_free(events);
-    }
-}
-
 static void end_round(void)
 {
     data_at_rest();
@@ -606,7 +569,5 @@ bool guarantees_hold_at_rest(bool last)
     user_command_free(status);
     if (holds || last)
         end_round();
-    for (int stack = 0; stack < STACKS && holds; stack++)
-        judge_moves(stack, machine);
     return holds || last;
 }

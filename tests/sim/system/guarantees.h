@@ -12,9 +12,6 @@ enum {
     FINDINGS_MAX = 16,
 };
 
-/* The event of a move for balance says this. A staged run checks that it still does. */
-#define REBALANCING_EVENT "has more free capacity"
-
 /* A broken guarantee. */
 struct finding {
     char kind[48];

@@ -15,7 +15,6 @@ static const struct known_violation {
     unsigned circumstances;
     uint64_t seed;
 } known_violations[] = {
-    {"loses-writes-project", RESTORED_ON_OLD_DISKS, 14},
     {0},
 };
 
