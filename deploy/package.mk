@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
+#   make optimized                                  the binaries that the following targets take, in build/optimized
 #   make install [DESTDIR=…] [PREFIX=/usr/local]    programs, unit, completion, manual page, documents
 #   make uninstall                                  … away again; 'wherry machine uninstall' first
 #   make deb                                        build/wherry_VERSION_ARCH.deb, for this release of Debian
@@ -14,7 +15,8 @@
 #   make release-sources                            adds the sources of the libraries under the GPL and LGPL to it
 #   make release-tag, release-sign, release-attach    the other steps of a release on GitHub (deploy/release/github.sh)
 #
-# The tarball and the client package take the packages of "make deps-static".
+# The tarball and the client package take the packages of "make deps-static". Debug symbols go into a package
+# NAME-dbgsym, and those of static binaries into build/wherry-VERSION-linux-ARCH-symbols.tar.gz.
 
 DESTDIR ?=
 PREFIX ?= /usr/local
@@ -27,7 +29,7 @@ STAGE = build/stage-$(ARCH)
 ARCHIVE = wherry-$(VERSION)-linux-$(ARCH)
 DOWNLOAD = build/download
 
-.PHONY: install uninstall deb deb-client deb-vm tarball release release-sources release-tag release-sign release-attach
+.PHONY: optimized static-symbols install uninstall deb deb-client deb-vm tarball release release-sources release-tag release-sign release-attach
 
 TEST_PACKAGES += gh libarchive-tools ruby
 
@@ -38,15 +40,28 @@ EMBEDDED = deploy/install.sh $(sort $(wildcard cli/machine/*.sh deploy/systemd/*
 $(O)/cli/machine/embedded_scripts.o: $(EMBEDDED)
 $(O)/cli/machine/embedded_scripts.o: ALL_CFLAGS += -DEMBEDDED_SUM=$(firstword $(shell cat $(EMBEDDED) | cksum))
 
+optimized: all
+
 install: all
-	$(INSTALL) install
+	PROGRAMS='$(abspath $(O)/bin)' $(INSTALL) install
 
 uninstall:
 	$(INSTALL) uninstall
 
 # The programs as they are handed on: without what a debugger wants.
-stripped = $(STRIP) --strip-unneeded -o $(2)/wherry $(1)/wherry; \
-  $(STRIP) --strip-unneeded -o $(2)/wherry-image $(1)/wherry-image; cp $(1)/wherry-shim $(2)/
+PACKED = wherry wherry-shim wherry-image
+stripped = for name in $(PACKED); do $(STRIP) --strip-unneeded -o $(2)/$$name $(1)/$$name || exit; done
+
+# dbgsym(PACKAGE,BINARIES): pack the symbols for a package that has just been made.
+dbgsym = $(if $(SYMBOLS),deploy/debian/build-dbgsym.sh build/$(1)_$(DEB_VERSION)_$(ARCH).deb $(addprefix $(O)/bin/,$(2)))
+
+# Not .tar.xz, because "wherry machine add --from DIRECTORY" would try to install that.
+static-symbols: static
+ifeq ($(MODE),optimized)
+	rm -rf build/$(ARCHIVE)-symbols
+	OBJCOPY=$(OBJCOPY) deploy/release/symbols.sh build/$(ARCHIVE)-symbols $(PACKED:%=$(STATIC)/%)
+	deploy/release/archive.sh build/$(ARCHIVE)-symbols build/$(ARCHIVE)-symbols.tar.gz
+endif
 
 # What is linked into the binaries, for deploy/release/libraries.sh. With shared libraries, that is still the shim's libc,
 # a library of headers, the web UI, and llhttp on Debian 12.
@@ -62,8 +77,8 @@ INSIDE_STATIC = $(INSIDE_ALWAYS) $(call copyrights,$(TOOLCHAIN_PACKAGES)) $(call
 DEB_STATIC = $(CROSS)$(filter deb-client,$@)
 DEB_NAME = $(subst deb,wherry,$@)
 DEB_STAGE = $(STAGE)$(subst deb,,$@)
-deb: $(if $(CROSS),static,all)
-deb-client: static
+deb: $(if $(CROSS),static static-symbols,all)
+deb-client: static static-symbols
 deb deb-client:
 	rm -rf $(DEB_STAGE) $(DEB_STAGE).programs
 	mkdir -p $(DEB_STAGE).programs
@@ -72,11 +87,13 @@ deb deb-client:
 	  deploy/install.sh $(if $(filter deb-client,$@),client)
 	@deploy/release/libraries.sh $(DEB_STAGE)/usr/share/doc/wherry $(if $(DEB_STATIC),$(INSIDE_STATIC),$(INSIDE_SHARED))
 	deploy/debian/build.sh $(DEB_STAGE) $(DEB_VERSION) $(ARCH) build/$(DEB_NAME)_$(DEB_VERSION)_$(ARCH).deb $(DEB_NAME)
+	$(if $(DEB_STATIC),,$(call dbgsym,wherry,$(PACKED)))
 
 deb-vm: $(O)/bin/wherry-vm
 	deploy/debian/build-vm.sh $< $(DEB_VERSION) build/wherry-vm_$(DEB_VERSION)_amd64.deb
+	$(call dbgsym,wherry-vm,wherry-vm)
 
-tarball: static
+tarball: static static-symbols
 	rm -rf build/$(ARCHIVE)
 	mkdir -p build/$(ARCHIVE)/deploy
 	$(call stripped,$(STATIC),build/$(ARCHIVE))
@@ -84,10 +101,7 @@ tarball: static
 	cp -r deploy/systemd deploy/grafana build/$(ARCHIVE)/deploy/
 	@deploy/release/libraries.sh build/$(ARCHIVE) $(INSIDE_STATIC)
 	[ ! -e build/page/licenses.txt ] || cp build/page/licenses.txt build/$(ARCHIVE)/licenses/web-page
-	XZ_OPT="$${XZ_OPT:--8}" tar -C build --owner=0 --group=0 --mode=go=rX,u+w,g-s --sort=name \
-	  $(SOURCE_DATE_EPOCH:%=--mtime=@%) -cJf build/$(ARCHIVE).tar.xz $(ARCHIVE)
-	rm -rf build/$(ARCHIVE)
-	@echo build/$(ARCHIVE).tar.xz
+	XZ_OPT="$${XZ_OPT:--8}" deploy/release/archive.sh build/$(ARCHIVE) build/$(ARCHIVE).tar.xz
 
 release: as-root
 	$(call install,debootstrap debian-archive-keyring git gpg gpg-agent jq xz-utils $(PAGE_PACKAGES))

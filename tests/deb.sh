@@ -6,4 +6,4 @@ out=$(realpath "$1")
 cd "$(dirname "$0")/.." || exit 2
 exec 9>build/deb.lock
 flock 9
-make -s deb && cp "$(ls -t build/wherry_*_"$(dpkg --print-architecture)".deb | head -1)" "$out"
+make -s OPTIMIZED=0 deb && cp "$(ls -t build/wherry_*_"$(dpkg --print-architecture)".deb | head -1)" "$out"

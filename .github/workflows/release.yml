@@ -25,7 +25,7 @@ jobs:
     steps:
       - name: Install git and make
         run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates git make xz-utils
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: Check the tag
@@ -40,7 +40,7 @@ jobs:
           make release ZIG=zig
       - name: Fetch the sources of the libraries
         run: make release-sources
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: download
           path: build/download
@@ -54,10 +54,10 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: download
           path: build/download

@@ -6,7 +6,11 @@ SAN ?=
 comma := ,
 HOST_ARCH := $(shell dpkg --print-architecture 2>/dev/null)
 ARCH = $(HOST_ARCH)
-MODE := $(if $(SAN),san-$(subst $(comma),-,$(SAN)),$(if $(filter 1,$(COVERAGE)),coverage,$(if $(filter 1,$(DEBUG)),debug,release)))
+# What users get is optimized. Tests of the packaging pass OPTIMIZED=0 to pack the developer's objects instead. That counts
+# only on the command line, and never reaches the roots in which "make release" builds.
+OPTIMIZED := $(if $(filter optimized install deb deb-% tarball,$(MAKECMDGOALS)),1,0)
+PLAIN_MODE = $(if $(filter 1,$(OPTIMIZED)),optimized,release)
+MODE := $(if $(SAN),san-$(subst $(comma),-,$(SAN)),$(if $(filter 1,$(COVERAGE)),coverage,$(if $(filter 1,$(DEBUG)),debug,$(PLAIN_MODE))))
 O := build/$(MODE)$(if $(filter-out $(HOST_ARCH),$(ARCH)),-$(ARCH))
 
 # objects_in(BUILD-DIRECTORY,DIRECTORY): patterns for the objects of a directory of sources.
@@ -16,19 +20,28 @@ WARN = -Wall -Wextra -Wshadow -Wconversion -Wformat=2 -Wswitch-enum -Wvla -Wmiss
   -Wstrict-prototypes -Wnull-dereference -Wpointer-arith -Wcast-align $(WERROR)
 # A compiler that is newer than Debian 13's knows more warnings. They should not stop a user's build.
 WERROR := $(shell [ "$$(gcc -dumpversion 2>&1 | cut -d. -f1)" -gt 14 ] 2>/dev/null || echo -Werror)
-ifeq ($(MODE),debug)
+HARDENED_CFLAGS = -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIE
+HARDENED_LDFLAGS = -pie -Wl,-z,relro,-z,now
+SYMBOLS =
+SHIM_SYMBOLS = -g0 -s
+ifeq ($(MODE),optimized)
+SYMBOLS = -g '-ffile-prefix-map=$(CURDIR)=.'
+SHIM_SYMBOLS = $(SYMBOLS)
+MODE_CFLAGS = -O2 $(SYMBOLS) $(HARDENED_CFLAGS)
+MODE_LDFLAGS = $(HARDENED_LDFLAGS) -Wl,--build-id
+else ifeq ($(MODE),debug)
 MODE_CFLAGS = -O0 -g3
 else ifeq ($(MODE),coverage)
 MODE_CFLAGS = -O0 --coverage -fprofile-update=atomic
 MODE_LDFLAGS = --coverage
 else ifeq ($(MODE),release)
-# Optimizing is most of the compiler's work, so only the code in which a node computes gets all of it. The rest mostly
-# waits for the kernel and for libraries, as "make bench-compile" shows. CFLAGS='-O2 -g' applies to everything.
+# The developer's build. Optimizing is most of the compiler's work, so only the code in which a node computes gets all
+# of it. The rest mostly waits for the kernel and for libraries, as "make bench-compile" shows.
 OPTIMIZE = -Og
 HOT = base store cluster scheduler
 $(foreach dir,$(HOT),$(call objects_in,$(O),$(dir))): OPTIMIZE = -O2
-MODE_CFLAGS = -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIE
-MODE_LDFLAGS = -pie -Wl,-z,relro,-z,now
+MODE_CFLAGS = $(HARDENED_CFLAGS)
+MODE_LDFLAGS = $(HARDENED_LDFLAGS)
 else
 # By clang, and so that fuzz targets can be linked with the same objects. Warnings are the release build's.
 CC := $(filter ccache,$(CC)) clang

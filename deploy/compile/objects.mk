@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # How sources become objects. Reading the headers would take a third of the compiler's time, so neighbouring files are
-# compiled together, in the groups that groups.awk makes. DEBUG=1 and COVERAGE=1 compile each file alone.
+# compiled together, in the groups that groups.awk makes. Packages, DEBUG=1 and COVERAGE=1 compile each file alone.
 
 # These have options or prerequisites of their own, or not every binary that links their neighbours wants them.
 SEPARATE = %/main.c cli/machine/embedded_scripts.c cli/os/embedded_build_files.c $(VM_SHARED)
@@ -15,7 +15,7 @@ GROUPED := $(filter-out $(SEPARATE),$(BASE) $(STORE) $(CLUSTER) $(SCHEDULER) $(R
   $(CRI_SRC) $(RECORDS))
 
 # "sudo make deps" must not leave a build directory that belongs to root.
-ifeq ($(filter debug coverage,$(MODE))$(if $(filter-out clean deps% format,$(or $(MAKECMDGOALS),all)),,nothing),)
+ifeq ($(filter debug coverage optimized,$(MODE))$(if $(filter-out clean deps% format,$(or $(MAKECMDGOALS),all)),,nothing),)
 -include build/groups/groups.mk
 endif
 

@@ -34,10 +34,10 @@ with_cmake() { # with_cmake NAME OPTION...
 cp -r "$sources"/libfyaml/include/libfyaml.h "$sources"/mbedtls/include/{mbedtls,psa} "$work/include/"
 plain fyaml "-D_GNU_SOURCE -DVERSION=\"\" -I$sources/libfyaml/src/xxhash" "$sources"/libfyaml/src/{lib,xxhash}/*.c
 # nng calls it from several threads.
-sed -i -E 's,^//(#define MBEDTLS_THREADING_(C|PTHREAD))$,\1,' "$work/include/mbedtls/config.h"
+sed -i -E 's,^//(#define MBEDTLS_THREADING_(C|PTHREAD))$,\1,' "$work/include/mbedtls/mbedtls_config.h"
 plain mbedtls "" "$sources"/mbedtls/library/*.c
-with_cmake nng -DNNG_ENABLE_TLS=ON -DNNG_{TESTS,TOOLS,ENABLE_HTTP,ENABLE_NNGCAT}=OFF -DMBEDTLS_INCLUDE_DIR="$work/include" \
-    -DMBEDTLS_{TLS,X509,CRYPTO}_LIBRARY="$work/lib/libmbedtls.a"
+with_cmake nng -DNNG_ENABLE_TLS=ON -DNNG_{TESTS,TOOLS,ENABLE_HTTP,ENABLE_NNGCAT}=OFF -D_MBEDTLS_INCLUDE_DIR="$work/include" \
+    -D_MBED{TLS,X509,CRYPTO}_LIBRARY="$work/lib/libmbedtls.a"
 with_cmake jansson -DJANSSON_{BUILD_DOCS,EXAMPLES}=OFF -DJANSSON_WITHOUT_TESTS=ON
 with_cmake msgpack-c -DMSGPACK_{BUILD_TESTS,BUILD_EXAMPLES,ENABLE_SHARED}=OFF
 
@@ -45,7 +45,7 @@ with_cmake msgpack-c -DMSGPACK_{BUILD_TESTS,BUILD_EXAMPLES,ENABLE_SHARED}=OFF
 mkdir "$work/objects/openssl"
 cd "$work/objects/openssl"
 "$sources/openssl/Configure" "darwin64-${arch/amd64/x86_64}-cc" --prefix=/usr --openssldir=/etc/ssl -DOPENSSL_NO_APPLE_CRYPTO_RANDOM \
-    no-{shared,tests,dso,engine,module,legacy,async,autoload-config,ui-console,comp,cms,cmp,ct,ts,srp,srtp,dtls,ocsp} \
+    no-{shared,tests,dso,engine,module,legacy,async,autoload-config,ui-console,comp,cms,cmp,ct,ts,srp,srtp,dtls,ocsp,quic} \
     no-{aria,bf,blake2,camellia,cast,des,dsa,ec2m,idea,md4,mdc2,ocb,rc2,rc4,rmd160,seed,siv,sm2,sm3,sm4,whirlpool}
 make -s -j "$jobs" CC=cc PATH="$work/tools:$PATH" build_libs
 cp libcrypto.a libssl.a "$work/lib/"

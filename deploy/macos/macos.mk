@@ -32,19 +32,20 @@ CLIENT_CC_linux = $(CC) $(WARN) -O0 $(CFLAGS)
 CLIENT_LINK_linux = -Wl,--gc-sections -lnng $(MSGPACK) -lssl -lcrypto -lfyaml -ljansson -lpthread
 CLIENT_AR_linux = ar
 # A function that macOS 13 lacks must fail the build, not the start of the program.
-MAC_CFLAGS = -Os -g0 -fstack-protector-strong -Wall -Werror -Wunguarded-availability -Ideploy/macos/include -I$(MAC)/empty
-MAC_LINK = -s -Wl,-dead_strip -lnng -lmbedtls -lmsgpackc -lssl -lcrypto -lfyaml -ljansson
+MAC_CFLAGS = -O2 -g '-ffile-prefix-map=$(CURDIR)=.' -fstack-protector-strong -Wall -Werror -Wunguarded-availability -Ideploy/macos/include -I$(MAC)/empty
+MAC_LINK = -Wl,-dead_strip -lnng -lmbedtls -lmsgpack-c -lssl -lcrypto -lfyaml -ljansson
 
 CLIENT_DOWNLOADS = $(foreach file,$(if $(URL),$(wildcard $(LINUX)/wherry-$(VERSION)-linux-*.tar.xz)),\
   {"$(URL:%/=%)/$(notdir $(file))","$(firstword $(shell sha256sum $(file)))"}$(comma))
 
-# client(SYSTEM): the rules for linux, arm64 or amd64.
+# client(SYSTEM): the rules for linux, arm64 or amd64. The archive's members are numbered, because dsymutil finds them by
+# name. The linker signs the client, so it links once more to strip it, and no other tool rewrites the file.
 define client
 CLIENT_CC_$(1) ?= $$(ZIG) cc -target $$(MAC_TARGET_$(1)) $$(MAC_CFLAGS) -isystem $(MAC)/libraries-$(1)/include
 CLIENT_LINK_$(1) ?= -L$(MAC)/libraries-$(1)/lib $$(MAC_LINK)
 CLIENT_AR_$(1) ?= $$(ZIG) ar
 
-$(MAC)/$(1)/%.o: %.c | $(if $(filter linux,$(1)),,$(MAC)/libraries-$(1) $(MAC)/empty)
+$(MAC)/$(1)/%.o: %.c deploy/macos/macos.mk | $(if $(filter linux,$(1)),,$(MAC)/libraries-$(1) $(MAC)/empty)
 	$$(call say,CC $$< for $(1))
 	$$(Q)mkdir -p $$(@D) && $$(CLIENT_CC_$(1)) $$(CLIENT_CFLAGS) -c -o $$@ $$<
 
@@ -58,8 +59,11 @@ $(MAC)/$(1)/cli/os/embedded_build_files.o: CLIENT_CFLAGS += -DOS_KIT='"$(O)/os-k
 
 $(MAC)/$(1)/wherry: $(MAC)/$(1)/deploy/macos/main.o $(CLIENT_SRC:%.c=$(MAC)/$(1)/%.o)
 	$$(call say,LD $$@)
-	$$(Q)rm -f $$@.a && $$(CLIENT_AR_$(1)) qcs $$@.a $$(filter-out $$<,$$^)
-	$$(Q)$$(CLIENT_CC_$(1)) -o $$@ $$< $$@.a $$(CLIENT_LINK_$(1))
+	$$(Q)rm -rf $$@.a $$@.members && mkdir $$@.members
+	$$(Q)n=1000; for object in $$(filter-out $$<,$$^); do n=$$$$((n + 1)); ln $$$$object $$@.members/$$$$n-$$$$(basename $$$$object); done
+	$$(Q)$$(CLIENT_AR_$(1)) qcs $$@.a $$@.members/*
+	$$(Q)$$(CLIENT_CC_$(1)) -o $$@.unstripped $$< $$@.a $$(CLIENT_LINK_$(1))
+	$$(Q)$$(CLIENT_CC_$(1)) $(if $(filter linux,$(1)),,-s) -o $$@ $$< $$@.a $$(CLIENT_LINK_$(1))
 endef
 
 ifneq ($(filter macos portable $(MAC)/% build/wherry-%,$(MAKECMDGOALS)),)
@@ -69,7 +73,7 @@ endif
 
 .PHONY: deps-macos has-zig macos portable $(MAC)/always
 deps-macos: deps
-	$(call install,cmake dpkg-dev debian-archive-keyring perl xz-utils)
+	$(call install,cmake dpkg-dev debian-archive-keyring llvm perl xz-utils)
 
 has-zig:
 	@command -v $(ZIG) >/dev/null || { echo "the client for macOS requires zig 0.15: install it, or set ZIG" >&2; exit 1; }
@@ -95,4 +99,3 @@ macos: $(foreach arch,arm64 amd64,build/wherry-$(VERSION)-darwin-$(arch).tar.xz)
 
 build/wherry-$(VERSION)-darwin-%.tar.xz: $(MAC)/%/wherry $(MAC)/linux/wherry deploy/macos/pack.sh
 	$(Q)deploy/macos/pack.sh $@ $< $(MAC)/linux/wherry $(MAC)/sources
-	@echo $@

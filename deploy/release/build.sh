@@ -30,28 +30,35 @@ else
     echo "release: zig is not on PATH, so the client for macOS is left out: set ZIG to its path" >&2
 fi
 
+pack() { # pack DEBIAN ARCHITECTURE TARGET...: in the current root
+    echo "  for Debian $1, $2: ${*:3}"
+    build REVISION="deb$1" ARCH="$2" SOURCE_DATE_EPOCH="$SOURCE_DATE_EPOCH" "${@:3}" >>"$root.log"
+}
+
 for number in 12 13; do
     root=$(realpath -m build/debian$number)
     echo "  Debian $number: installing the tools (log: $root.log)"
-    root_prepare $number amd64 arm64
+    if [ $number = 13 ]; then root_prepare 13 amd64 arm64; else root_prepare $number amd64; fi
     # Link again in any case: make does not notice that a source file is gone.
-    rm -rf "$root"/src/build/{*.deb,*.tar.xz,release*/{bin,static}}
-    for arch in amd64 arm64; do
-        targets=(deb deb-client)
-        [ $arch != amd64 ] || targets+=(deb-vm deb-cri)
-        [ $number != 12 ] || targets+=(tarball)
-        echo "  Debian $number, $arch: ${targets[*]}"
-        build ARCH=$arch REVISION=deb$number SOURCE_DATE_EPOCH="$SOURCE_DATE_EPOCH" "${targets[@]}" >>"$root.log"
-    done
-    find "$root/src/build" -maxdepth 1 \( -name '*.deb' -o -name '*.tar.xz' \) -exec mv -t "$out.new" {} +
-    { printf '\n[Debian %s]\n' $number; cat "$root"/src/build/{tools,libraries-arm64/versions}; } >>"$out.new/BUILDINFO"
+    rm -rf "$root"/src/build/{*.deb,*.tar.?z,optimized*/{bin,static}}
+    { printf '\n[Debian %s]\n' $number; cat "$root/src/build/tools"; } >>"$out.new/BUILDINFO"
+    pack $number amd64 deb deb-vm deb-cri
+    # Static binaries run anywhere, so all of them get Debian 13's libraries. Mbed TLS 2 and libraft 0.15 get no more fixes.
+    if [ $number = 13 ]; then
+        pack 13 amd64 deb-client tarball
+        pack 12 amd64 deb-client
+        pack 13 arm64 deb deb-client tarball
+        pack 12 arm64 deb deb-client
+        cat "$root/src/build/libraries-arm64/versions" >>"$out.new/BUILDINFO"
+    fi
+    find "$root/src/build" -maxdepth 1 \( -name '*.deb' -o -name '*.tar.?z' \) -exec mv -t "$out.new" {} +
 done
 
 # It comes last, because it has the checksums of the Linux archives built in.
 if [ "$zig" ]; then
     echo "  macOS: the client"
     make -s say= -j"$(nproc)" macos ZIG="$zig" URL="${URL:-}" LINUX="$out.new"
-    cp "build/wherry-$version-darwin-"{arm64,amd64}.tar.xz "$out.new"
+    cp "build/wherry-$version-darwin-"{arm64,amd64}{.tar.xz,-symbols.tar.gz} "$out.new"
 fi
 
 deploy/release/sbom.sh "$version" "$out.new"/wherry*

@@ -73,7 +73,7 @@ root_prepare() {
     logged build deps-cri PAGE_PACKAGES=
     # make notices neither other flags nor newer libraries.
     if ! root_tools | cmp -s - "$root/src/build/tools"; then
-        rm -rf "$root"/src/build/{release,release-*,libraries-*}
+        rm -rf "$root"/src/build/{release,release-*,optimized,optimized-*,libraries-*}
         root_tools >"$root/src/build/tools"
     fi
 }

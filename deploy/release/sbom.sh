@@ -11,6 +11,7 @@ fail() { echo "release: $*" >&2; exit 1; }
 as_tar() { if [[ $1 == *.deb ]]; then dpkg-deb --fsys-tarfile "$1"; else xz -dc "$1"; fi; }
 
 for file; do
+    [[ ${file##*/} != *-dbgsym_* && $file != *-symbols.tar.gz ]] || continue # debug symbols contain no code
     libraries=$(as_tar "$file" | tar -xO --wildcards '*/libraries') || fail "$file has no list of its libraries"
     json=$(jq -Rn --rawfile table "$(dirname "$0")/licenses" --arg file "${file##*/}" --arg version "$version" \
         --arg sha256 "$(sha256sum <"$file" | cut -c1-64)" '

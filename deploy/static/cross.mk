@@ -10,12 +10,17 @@ TRIPLET = $(or $(TRIPLET_$(ARCH)),$(error unsupported architecture '$(ARCH)': ex
 SYSROOT = build/libraries-$(ARCH)
 MUSL_GCC = musl-gcc
 STRIP = strip
+OBJCOPY = objcopy
 
 ifneq ($(ARCH),$(HOST_ARCH))
 CROSS = $(SYSROOT)
 CC := $(if $(findstring ccache,$(CC)),ccache )$(TRIPLET)-gcc
 MUSL_GCC = $(TRIPLET)-gcc -specs=$(SYSROOT)/usr/lib/$(TRIPLET:gnu=musl)/musl-gcc.specs
 STRIP = $(TRIPLET)-strip
+OBJCOPY = $(TRIPLET)-objcopy
 RUN = $(QEMU_$(ARCH)) -L /usr/$(TRIPLET)
 ALL_CFLAGS += -isystem $(SYSROOT)/usr/include -isystem $(SYSROOT)/usr/include/$(TRIPLET)
 endif
+
+# Debug symbols are found by the build ID, which musl's compiler leaves out unless asked.
+MUSL_GCC += $(if $(SYMBOLS),-Wl$(comma)--build-id)

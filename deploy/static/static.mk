@@ -51,6 +51,8 @@ $(STATIC)/wherry: $(call obj,$(LIB_SRC) cli/main.c deploy/static/libc.c) | $(SYS
 	@mkdir -p $(@D)
 	$(call say,LD $@)
 	$(call link_static,$(STATIC_LIBS))
+	@[ $(MODE) != optimized ] || [ -e /usr/include/mbedtls/build_info.h ] || \
+	  echo "warning: $@ contains Mbed TLS 2, which gets no more security fixes: build it on Debian 13" >&2
 
 $(STATIC)/wherry-image: $(call obj,$(FETCH) $(FETCH_SHARED) deploy/static/libc.c deploy/static/wherry-image.c) | $(SYSROOT)
 	@mkdir -p $(@D)

@@ -51,11 +51,11 @@ $(CRI_HEADER): $(CRI_PROTO) runtime/cri/generate.sh
 	$(call say,GEN $@)
 	$(Q)runtime/cri/generate.sh $< $(@D)
 
-# It is nearly all tables, so optimizing or instrumenting it would only cost time.
+# It is nearly all tables, so optimizing or instrumenting it would only cost a developer time.
 $(O)/cri-api.o: $(CRI_HEADER)
 	@mkdir -p $(@D)
 	$(call say,CC build/cri/api.pb-c.c)
-	$(Q)$(CC) -std=gnu17 -O0 -fPIE -w -DNDEBUG -ffunction-sections -c -o $@ build/cri/api.pb-c.c
+	$(Q)$(CC) -std=gnu17 $(if $(SYMBOLS),$(MODE_CFLAGS),-O0 -fPIE) -w -DNDEBUG -ffunction-sections -c -o $@ build/cri/api.pb-c.c
 
 $(call obj,$(CRI_SRC) $(CRI_TEST_SRC)): $(CRI_HEADER)
 $(call obj,$(CRI_SRC) $(CRI_TEST_SRC)): ALL_CFLAGS += $(CRI_CFLAGS)
@@ -77,6 +77,7 @@ deb-cri: cri
 	$(if $(CROSS),$(error wherry-cri is only built for this machine's architecture))
 	deploy/cri/build.sh $(O)/bin $(DEB_VERSION) $(ARCH) build/wherry-cri_$(DEB_VERSION)_$(ARCH).deb \
 	  $(CRI_API_ROOT)/usr/share/doc/$(CRI_API_PACKAGE)/copyright $(LLHTTP_LICENSE)
+	$(call dbgsym,wherry-cri,wherry-cri wherry-shim wherry-image)
 
 CRI_TESTS = $(patsubst %.c,$(O)/%,$(CRI_TEST_SRC))
 $(CRI_TESTS): $(CRI_LIB)

@@ -28,7 +28,7 @@ from_source() {
     inside sh -c 'useradd -m user && chown -R user /src'
     logged inside runuser -u user -- git clone file:///src/wherry.git
     logged inside make -C wherry deps
-    logged inside "${npm[@]}" runuser -u user -- make -C wherry -j"$(nproc)"
+    logged inside "${npm[@]}" runuser -u user -- make -C wherry -j"$(nproc)" optimized
     logged inside make -C wherry install
 }
 

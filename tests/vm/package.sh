@@ -29,5 +29,5 @@ find "$root/src" -mindepth 1 -maxdepth 1 ! -name build -exec rm -rf {} +
 make -s -C "$top" page-copy TO="$root/src"
 in_release make -C /src deps PAGE_PACKAGES=
 in_release make -C /src -j"$(nproc)" all
-in_release make -C /src deb
+in_release make -C /src OPTIMIZED=0 deb
 cp "$(ls -t "$root"/src/build/wherry_*.deb | head -1)" "$out"

@@ -78,6 +78,7 @@ for n in 1 2; do
     test_case "it got its own package" has_package $n $number
     test_case "apt trusts the repository" on $n sh -c 'dpkg -r wherry && apt-get -q update --error-on=any'
     test_case "the repository has the client package" on $n apt-get -qq download wherry-client
+    [ "$arch" != amd64 ] || test_case "and the debug symbols" on $n apt-get -qq download wherry-dbgsym
     test_case "and installs from it" on $n apt-get -qy --no-install-recommends install wherry curl
     test_case "the same package" has_package $n $number
     test_case "the script again, by curl" prints 'already the newest' piped $n
@@ -114,7 +115,7 @@ if [ "$arch" = amd64 ]; then
     for number in 12 13; do
         dpkg-deb -x "$site/wherry_$version-deb${number}_arm64.deb" "$LAB_DATA/arm$number"
         test_case "Debian $number has a package for arm64" prints AArch64 readelf -h "$LAB_DATA/arm$number/usr/lib/wherry/wherry"
-        test_case "which starts" env PATH="$PATH:$top/build/debian12/usr/bin" \
+        test_case "which starts" env PATH="$PATH:$top/build/debian13/usr/bin" \
             ARM64_PROGRAMS="$LAB_DATA/arm$number/usr/lib/wherry" "$top/tests/arm64/check.sh"
     done
 fi

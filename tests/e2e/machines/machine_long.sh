@@ -6,7 +6,7 @@
 . "$top/tests/e2e/lib/machines/lib.sh"
 name=machinelong bare=$top/build/bare
 . "$top/tests/release/previous.sh"
-"$top/tests/e2e/lib/machines/bare.sh" "$bare" && XZ_OPT=-0 flock "$top/build/deb.lock" make -sC "$top" tarball >/dev/null || exit 1
+"$top/tests/e2e/lib/machines/bare.sh" "$bare" && XZ_OPT=-0 flock "$top/build/deb.lock" make -sC "$top" OPTIMIZED=0 tarball >/dev/null || exit 1
 "$top/deploy/demo/images.sh" "$images" notes >/dev/null || exit 1
 machines_begin $name
 version=$("$WHERRY" version | cut -d' ' -f2)

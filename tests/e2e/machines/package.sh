@@ -53,7 +53,7 @@ zsh_finds() { zsh -fc 'for folder in $fpath; do [ ! -e "$0$folder/_wherry" ] || 
 test_case "zsh looks where its completion is" zsh_finds "$root/x"
 client_package() {
     local client
-    DPKG_DEB_COMPRESSOR_LEVEL=0 flock "$top/build/deb.lock" make -s -C "$top" deb-client >/dev/null || return 1
+    DPKG_DEB_COMPRESSOR_LEVEL=0 flock "$top/build/deb.lock" make -s -C "$top" OPTIMIZED=0 deb-client >/dev/null || return 1
     client=$top/build/wherry-client_${version}_$(dpkg --print-architecture).deb
     dpkg-deb -x "$client" "$root/client" && [ "$("$root/client/usr/bin/wherry" version)" = "wherry $version" ] &&
         lacks 'systemd|/etc/' dpkg-deb -c "$client" && lacks 'crun|haproxy|buildah|^Depends:.*lib' dpkg-deb -f "$client" &&
@@ -89,7 +89,7 @@ w 1 rm app >/dev/null
 # --- another distribution ---------------------------------------------------------------------------
 archive=wherry-$version-linux-$(dpkg --print-architecture)
 away=$root/away # its root folder
-test_archive() { XZ_OPT=-0 make -C "$top" -s tarball >"$root/log" 2>&1 || { tail -5 "$root/log"; return 1; }; }
+test_archive() { XZ_OPT=-0 make -C "$top" -s OPTIMIZED=0 tarball >"$root/log" 2>&1 || { tail -5 "$root/log"; return 1; }; }
 test_case "the archive is made" test_archive
 inside_of() { # inside_of FILE: the libraries that its list names
     "$top/deploy/release/sbom.sh" "$version" "$1" &&

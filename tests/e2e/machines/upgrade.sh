@@ -33,6 +33,9 @@ cluster_form 1 2 3 || { echo "FAIL $name: no cluster"; exit 1; }
 for image in busybox web; do load $image 1 2 3; done
 load redis 1 2
 test_case "the new command loads an image into an old daemon" "$WHERRY" -H "unix://$LAB_RUN/3/wherry.sock" image load "$images/redis.tar"
+token=$(w 1 token create -q --role viewer laptop)
+over_tls() { prints n3 in_host 2 "$1/wherry" -H "$PREFIX.1" --token "$token" node ls; } # over_tls FOLDER
+test_case "the new command reaches an old node over TLS" over_tls "$release"
 
 # --- what goes on all the time --------------------------------------------------------------------
 
@@ -199,6 +202,8 @@ never_twice() { # of several times that were missed one is made up for
 six_runs() { w 1 job ls --json app.tick | jq -e '.[0].runs | length > 5'; }
 wait_for 20 "six runs" six_runs
 test_case "no time of the job came twice" never_twice
+
+test_case "the old command reaches a new node over TLS" over_tls "$previous"
 
 # What is too long for it comes without specs, so that commands go on to work.
 old_client() {
