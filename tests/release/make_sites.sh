@@ -64,6 +64,8 @@ step w 1 ingress weight weights.new=20
 step w 1 ingress address "$PREFIX.100"
 w 1 ingress ca | cat - "$world/root" "$world/own.crt" >"$files/roots.pem"
 for host in acme.test own.test cluster.lan; do step wait_for 30 "https://$host" visit_site $host 1; done
+# Until its certificate is issued, a site has one of the cluster's CA.
+step wait_for 30 "the certificate from ACME" visit_site acme.test 1 --cacert "$world/root"
 for host in acme.test own.test; do site_certificate $host 1 >"$files/$host.fingerprint"; done
 w 1 ingress key >"$files/site.key"
 
