@@ -109,7 +109,7 @@ $(O)/bin/wherry-vm: $(call obj,$(VM_SRC) $(VM_SHARED))
 $(O)/bin/wherry-shim: $(SHIM) $(wildcard runtime/shim/*.h) | $(CROSS)
 	@mkdir -p $(@D)
 	$(call say,LD $@)
-	$(Q)$(MUSL_GCC) -std=gnu17 -D_GNU_SOURCE -I. $(WARN) -Os -g0 -static -s -ffunction-sections \
+	$(Q)$(MUSL_GCC) -std=gnu17 -D_GNU_SOURCE -I. $(WARN) -Os $(SHIM_SYMBOLS) -static -ffunction-sections \
 	  -Wl,--gc-sections -o $@ $(SHIM)
 
 # Not a plain pattern rule, which would match the records of deleted headers in old dependency files.

@@ -16,7 +16,7 @@ cd "$top"
 
 . deploy/release/root.sh
 root_prepare 13 "$(dpkg --print-architecture)"
-root_install attr libcap2-bin openssl
+logged build deps-check
 status=0 lab=LAB_SUFFIX=${LAB_SUFFIX:-}-13
 if [ $# -gt 1 ]; then
     inside "$lab" "${@:2}"
@@ -27,7 +27,7 @@ build deps-test 'install=apt-get install -qs --no-install-recommends $(1)' >>"$r
 build all static unit sim
 build -k "$lab" check-unit check-sim || status=1
 
-build deb
+build OPTIMIZED=0 deb
 inside apt-get install -qy --reinstall --allow-downgrades --no-install-recommends "$(inside bash -c 'ls -t /src/build/wherry_*.deb | head -1')" >>"$root.log"
 inside wherry version
 

@@ -91,6 +91,8 @@ CLIENT_SCRIPTS = $(call scripts,e2e/cli/guide e2e/compose/mounts e2e/compose/con
   e2e/backups/restore) $(wildcard tests/e2e/containers/*.sh)
 AFTER_release = tests/release/rebuild.sh build/download-test || status=1; \
   tests/release/quick_start.sh build/download-test || status=1; \
+  tests/release/shipped.sh build/download-test || status=1; \
+  RELEASE=0.10.0 tests/run_scripts.sh $(FROM_ANY_RELEASE) $(call scripts,e2e/network/source_port e2e/machines/upgrade_stored_long) || status=1; \
   RELEASE=0.9.0 tests/run_scripts.sh $(FROM_ANY_RELEASE) tests/e2e/network/own_dns_server.sh || status=1; \
   RELEASE=0.8.0 tests/run_scripts.sh $(FROM_ANY_RELEASE)
 FROM_ANY_RELEASE = $(call scripts,e2e/machines/upgrade e2e/cluster/level e2e/images/layer_delta)
@@ -128,7 +130,7 @@ long-os: deps-os
 .PHONY: clients-to-test
 clients-to-test: has-zig deps-test deps-macos
 	$(call install,exfat-fuse exfatprogs libarchive-tools)
-	$(MAKE) -s say= -j$$(nproc) tarball XZ_OPT=-1
+	$(MAKE) -s say= -j$$(nproc) OPTIMIZED=0 tarball XZ_OPT=-1
 	rm -rf $(MAC)/served && install -Dm 644 -t $(MAC)/served build/$(ARCHIVE).tar.xz
 	$(MAKE) -s say= -j$$(nproc) portable $(MAC)/arm64/wherry $(MAC)/amd64/wherry URL=http://127.0.0.1:8765 LINUX=$(MAC)/served
 long-macos: clients-to-test

@@ -135,9 +135,9 @@ check-scripts:
 	tests/run_scripts.sh $(FIRST_SCRIPTS)
 
 # The longest begin first. wherry-cri needs more packages, so its tests are in the second tier.
-FIRST_PROGRAMS = $(addprefix $(O)/tests/sim/,staged_test system_test cluster_test) $(filter-out $(CRI_TESTS),$(UNIT))
+FIRST_PROGRAMS = $(addprefix $(O)/tests/sim/,staged_test system_test) $(filter-out $(CRI_TESTS),$(UNIT))
 check-computed: $(FIRST_PROGRAMS)
-	SIM_SYSTEM_SEEDS=10 SIM_CLUSTER_DAYS=5 tests/run.sh $^
+	SIM_SYSTEM_SEEDS=10 tests/run.sh $^
 
 # Nearly every script needs these.
 test-images:

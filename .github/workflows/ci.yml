@@ -25,7 +25,7 @@ jobs:
     steps:
       - name: Install git and make
         run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates git make
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the tests build earlier releases
           persist-credentials: false
@@ -41,7 +41,7 @@ jobs:
     steps:
       - name: Install git and make
         run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates curl git make xz-utils
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: mlugg/setup-zig@v2
@@ -49,7 +49,7 @@ jobs:
           version: 0.15.2
       - name: Build the client for macOS
         run: make deps-macos && make -j"$(nproc)" macos
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: macos
           path: build/wherry-*-darwin-*.tar.xz
@@ -64,10 +64,10 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: macos
       - name: Run the client

@@ -20,7 +20,7 @@ jobs:
     steps:
       - name: Install git, make and Python
         run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates git make python3
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the tests build earlier releases
           persist-credentials: false

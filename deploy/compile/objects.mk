@@ -15,7 +15,7 @@ GROUPED := $(filter-out $(SEPARATE),$(BASE) $(STORE) $(CLUSTER) $(SCHEDULER) $(R
   $(CRI_SRC) $(RECORDS))
 
 # "sudo make deps" must not leave a build directory that belongs to root.
-ifeq ($(filter debug coverage optimized,$(MODE))$(if $(filter-out clean deps% format,$(or $(MAKECMDGOALS),all)),,nothing),)
+ifeq ($(filter debug coverage optimized,$(MODE))$(if $(filter-out clean deps% format check check-more check-long check-long-%,$(or $(MAKECMDGOALS),all)),,nothing),)
 -include build/groups/groups.mk
 endif
 

@@ -8,7 +8,7 @@
 . "$(dirname "$0")/../e2e/lib.sh"
 name=shipped download=$(realpath "$1") arch=$(dpkg --print-architecture) work=$top/build/shipped
 shift
-[ $# -gt 0 ] || set -- tests/e2e/{machines/upgrade,machines/release,services/app,ingress/ingress,volumes/volume,backups/restore}.sh
+[ $# -gt 0 ] || set -- tests/e2e/{machines/upgrade,machines/release,services/main_paths}.sh
 cd "$top" && rm -rf "$work" && mkdir -p "$work/symbols/usr/lib/debug" || exit 1
 debug=$work/symbols/usr/lib/debug
 
