@@ -78,9 +78,10 @@ static void judge_docker_container(struct daemon *d, const struct dockerd_contai
     cleanup_free char *service = compose_conflict_find_service(d->store, c->project, c->service);
     if (!service)
         return;
-    /* The first command may wake Docker, so even a stopped container needs the second. */
+    /* The first command may wake Docker, so even a stopped container needs the second. After
+     * 'docker stop', a database would write its stale state over that of our copy. */
     cleanup_free char *advice = str_printf(
-        "run on that node: docker update --restart=no %s && docker stop %s", c->name, c->name);
+        "run on that node: docker update --restart=no %s && docker kill %s", c->name, c->name);
     if (c->running)
         diagnose_add(
             reply, REASON_DOCKER_COPY_RUNNING, FINDING_WARNING, "member", d->name, advice,
