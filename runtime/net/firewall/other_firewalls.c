@@ -339,12 +339,13 @@ int other_firewalls_open(const struct foreign *foreign, const struct netplan *pl
 {
     int rc = 0;
     for (int six = 0; rc == 0 && six < 2; six++) {
-        if (foreign->drops[six] || foreign->opened[six] ||
-            (foreign->docker && foreign->iptables[six]))
+        /* Even a chain that needs none of our rules may have one that drops our packets. */
+        if (foreign->iptables[six])
             rc = iptables_open((struct iptables_kind){.six = six}, plan, &reports[six], err);
         else
             reports[six] = (struct iptables_report){0};
-        if (rc == ERR_UNSUPPORTED && !foreign->drops[six])
+        const bool only_read = !foreign->opened[six] && !foreign->docker;
+        if (!foreign->drops[six] && (rc == ERR_UNSUPPORTED || only_read))
             rc = 0;
     }
     return rc == 0 && foreign->zoneless ? open_zone(err) : rc;

@@ -37,6 +37,12 @@ YAML
 )
 test_case "a service answers" eval 'w 1 deploy -f "$file" && soon client'
 
+[ -n "${LAB_ENCRYPT:-}" ] || wait_for 60 "a plain route" is_plain
+rules -I FORWARD -i eth0 -p tcp --dport 1880 -j DROP
+test_case "without Docker, a rule in FORWARD keeps the client out" exits 28 client
+test_case "but not a task on another node" soon task 2 n1 1880
+rules -F FORWARD
+
 # Docker leaves the policy at ACCEPT when it finds forwarding turned on.
 dockerd_start 1 || { failed=1; exit; }
 skopeo copy -q "oci-archive:$images/busybox.tar" "docker-archive:$LAB_RUN/app.tar:only/docker:1"
