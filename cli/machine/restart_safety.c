@@ -248,8 +248,8 @@ static bool must_stay(const struct service_info *service, bool reboot)
     for (size_t i = 0; i < spec->ports_n; i++)
         if (spec->ports[i].mode == PORT_HOST)
             return true;
-    return writes_unbound(spec, true) || spec->single || !spec->wants_rebalance ||
-           *spec_beside(spec);
+    return writes_unbound(spec, true) || spec->single || spec->no_rebalance ||
+           !spec->wants_rebalance || *spec_beside(spec);
 }
 
 static int move(struct machine *m, const struct task_info *t, bool reboot, struct err *err)
