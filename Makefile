@@ -137,7 +137,7 @@ deps-check: deps-build
 
 deps-test: deps
 	$(call install,$(CHECK_PACKAGES) $(TEST_PACKAGES) $(STATIC_PACKAGES))
-	@$(MAKE) --no-print-directory cri-definition-if-possible
+	@$(MAKE) -s say= cri-definition-if-possible
 
 # One command: what it needs, three hosts, an app, the loss of a host.
 demo: deps

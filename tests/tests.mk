@@ -118,7 +118,7 @@ LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/volumes/storage e2e
 
 .PHONY: check check-scripts check-computed check-san check-layers check-symbols check-tidy check-e2e check-fault check-vm
 .PHONY: check-listed check-warnings check-unsanitized check-tidy-quick test-images quick-jq
-.PHONY: check-build check-more check-more-build check-more-scripts check-more-computed
+.PHONY: first-sim first-unit check-build check-more check-more-build check-more-scripts check-more-computed
 
 check: deps-check
 	@tests/tier.sh check
@@ -134,10 +134,12 @@ FIRST_SCRIPTS = tests/e2e/services/main_paths.sh
 check-scripts:
 	tests/run_scripts.sh $(FIRST_SCRIPTS)
 
-# The longest begin first. wherry-cri needs more packages, so its tests are in the second tier.
-FIRST_PROGRAMS = $(addprefix $(O)/tests/sim/,staged_test system_test) $(filter-out $(CRI_TESTS),$(UNIT))
-check-computed: $(FIRST_PROGRAMS)
-	SIM_SYSTEM_SEEDS=10 tests/run.sh $^
+# The simulations run while the unit tests are built. wherry-cri needs more packages, so its tests are in the second tier.
+check-computed: first-sim first-unit
+first-sim: $(addprefix $(O)/tests/sim/,staged_test system_test)
+	SIM_STAGED_SEED=1 SIM_SYSTEM_SEEDS=10 tests/run.sh $^
+first-unit: $(filter-out $(CRI_TESTS),$(UNIT))
+	tests/run.sh $^
 
 # Nearly every script needs these.
 test-images:
@@ -194,8 +196,8 @@ check-warnings:
 	$(Q)$(CC) $(filter-out -MMD -MP,$(ALL_CFLAGS)) -fsyntax-only $(wildcard tests/sim/*.c)
 
 # What the first tier has left out of the runs without sanitizers.
-check-unsanitized: $(addprefix $(O)/tests/sim/,system_test cluster_test lease_test) $(filter $(CRI_TESTS),$(UNIT))
-	SIM_SYSTEM_FROM=11 SIM_SYSTEM_SEEDS=40 SIM_CLUSTER_DAYS=30 tests/run.sh $^
+check-unsanitized: $(addprefix $(O)/tests/sim/,staged_test system_test cluster_test lease_test) $(filter $(CRI_TESTS),$(UNIT))
+	SIM_STAGED_SEED=2 SIM_SYSTEM_FROM=11 SIM_SYSTEM_SEEDS=40 SIM_CLUSTER_DAYS=30 tests/run.sh $^
 
 # With sanitizers, -O0 compiles in a third of the time of -O1, which saves more than the tests lose.
 # What the simulations spend their time in stays optimized; base/ also has a recursion that must fit a thread's stack.

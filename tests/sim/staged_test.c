@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The runs in staged/, each with a few seeds. LONG=10 gives them ten times as many.
+ * The runs in staged/, each with a few seeds. LONG=10 gives them ten times as many, and
+ * SIM_STAGED_SEED=N only that one.
  *
  *     staged_test [PATTERN]           the runs whose names match
  *     staged_test --verbose NAME SEED one run, with its whole transcript
@@ -58,10 +59,12 @@ static bool passes(const struct staged *staged, uint64_t seed, bool verbose)
 static void play_with_seeds(void **state)
 {
     const struct staged *staged = *state;
-    const char *factor = getenv("LONG");
-    for (int seed = 1; seed <= SEEDS * (factor ? strtol(factor, NULL, 10) : 1); seed++)
+    const char *factor = getenv("LONG"), *only = getenv("SIM_STAGED_SEED");
+    const long first = only ? strtol(only, NULL, 10) : 1;
+    const long last = only ? first : SEEDS * (factor ? strtol(factor, NULL, 10) : 1);
+    for (long seed = first; seed <= last; seed++)
         if (!passes(staged, (uint64_t)seed, false))
-            fail_msg("again: staged_test --verbose %s %d", staged->name, seed);
+            fail_msg("again: staged_test --verbose %s %ld", staged->name, seed);
 }
 
 int main(int argc, char **argv)

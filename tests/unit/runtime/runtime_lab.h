@@ -84,7 +84,7 @@ static inline void lab_load_image(void)
 {
     cleanup_free char *dir = str_printf("%s/image", lab_root);
     lab_command("mkdir -p %s && cd %s && mkdir -p fs/bin fs/tmp fs/etc fs/root fs/home/web && "
-                "cp \"$(command -v busybox)\" fs/bin/ && fs/bin/busybox --install -s fs/bin && "
+                "cp \"$(which busybox)\" fs/bin/ && fs/bin/busybox --install -s fs/bin && "
                 "for f in fs/bin/*; do [ -L $f ] && ln -sf busybox $f; done; "
                 "echo root:x:0:0::/root:/bin/sh >fs/etc/passwd && "
                 "echo web:x:1000:1000::/home/web:/bin/sh >>fs/etc/passwd && "
