@@ -78,10 +78,16 @@ static void judge_docker_container(struct daemon *d, const struct dockerd_contai
     cleanup_free char *service = compose_conflict_find_service(d->store, c->project, c->service);
     if (!service)
         return;
-    /* The first command may wake Docker, so even a stopped container needs the second. After
-     * 'docker stop', a database would write its stale state over that of our copy. */
-    cleanup_free char *advice = str_printf(
+    /* After 'docker stop', a database would write its stale state over that of our copy. Ours
+     * restarts to write its own again, which the other's start has replaced. The first command may
+     * wake Docker, so even a stopped container needs the second. */
+    cleanup_free char *commands = str_printf(
         "run on that node: docker update --restart=no %s && docker kill %s", c->name, c->name);
+    cleanup_free char *advice =
+        c->running ? str_printf("dump any database, and then %s && wherry restart %s.%s", commands,
+                                c->project, service)
+                   : str_printf("if Docker is not running, stop %s.%s meanwhile; %s", c->project,
+                                service, commands);
     if (c->running)
         diagnose_add(
             reply, REASON_DOCKER_COPY_RUNNING, FINDING_WARNING, "member", d->name, advice,

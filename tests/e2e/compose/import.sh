@@ -99,7 +99,8 @@ kill -STOP "$(cat "$LAB_RUN/docker.pid")"
 test_case "and what has come back, while Docker is stuck" soon unwell 'n1 .*runs a second copy of shop.worker' 2
 kill -CONT "$(cat "$LAB_RUN/docker.pid")"
 w 2 status | sed -n 's/.*run on that node: docker/docker/p' >fix
-test_case "its commands fix that" eval 'sh -e fix && in_docker 0 && outputs "no:0 no:0" policies'
+test_case "its advice kills Docker's copy and restarts ours" grep -E 'docker kill .* && wherry restart shop.worker$' fix
+test_case "its commands fix that" eval 'PATH=${WHERRY%/*}:$PATH WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock sh -e fix && in_docker 0 && outputs "no:0 no:0" policies'
 test_case "which status sees" soon has_but_lacks n1 'second copy' w 2 status
 
 # --- Swarm ----------------------------------------------------------------------------------------
