@@ -19,6 +19,10 @@ skips_of() { # skips_of NAME
         }'
 }
 
+without_passed() {
+    awk '/^\[ RUN / {printf "%s", held; held = ""} {held = held $0 "\n"} /^\[       OK / {held = ""} END {printf "%s", held}'
+}
+
 run() { # run PROGRAM COUNTS
     local out status passed failed skips
     out=$(CMOCKA_MESSAGE_OUTPUT=STDOUT timeout $((1800 * ${LONG:-1})) "$1" 2>&1)
@@ -28,15 +32,14 @@ run() { # run PROGRAM COUNTS
     skips=$(skips_of "${1#build/}" <<<"$out")
     if [ $status -ne 0 ] || [ "$passed$skips" = 0 ]; then
         [ "$failed" -gt 0 ] || failed=1
-        printf 'FAILED %s (status %s)\n%s\n' "$1" $status "$(grep -v '^\[       OK \]' <<<"$out" | grep -vB1 '^\[ RUN ' | tail -60)" |
-            tee -a "${WHERRY_FAILURES:-/dev/null}"
+        printf 'FAILED %s (status %s)\n%s\n' "$1" $status "$(without_passed <<<"$out" | tail -60)" | tee -a "${WHERRY_FAILURES:-/dev/null}"
     elif [ "$passed" != 0 ]; then
         echo "ok     ${1#*/tests/} ($passed passed, $SECONDS s)"
     fi
     echo "$passed $failed 0" >>"$2"
     [ -z "$skips" ] || { echo "$skips" && WHERRY_COUNTS=$2 tests/skipped.sh <<<"$skips" | tee -a "${WHERRY_FAILURES:-/dev/null}"; }
 }
-export -f run skips_of
+export -f run skips_of without_passed
 # Some programs mostly wait.
 printf '%s\0' "$@" | xargs -0 -P $(($(nproc) + 1)) -I PROGRAM bash -c 'run "$@"' run PROGRAM "$counts"
 

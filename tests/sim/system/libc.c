@@ -48,6 +48,16 @@ int clock_gettime(clockid_t id, struct timespec *t)
     return 0;
 }
 
+/* libraft 0.22 seeds its election timeouts with this. */
+int gettimeofday(struct timeval *ret, void *zone)
+{
+    struct timespec t;
+    (void)zone;
+    clock_gettime(CLOCK_REALTIME, &t);
+    TIMESPEC_TO_TIMEVAL(ret, &t);
+    return 0;
+}
+
 time_t time(time_t *ret)
 {
     struct timespec t;

@@ -161,6 +161,11 @@ static size_t count_conns(const struct bus *bus)
 static bool four_conns(void *arg)
 {
     (void)arg;
+    /* Each node also has four just after it has dialed. */
+    for (size_t i = 0; i < 3; i++)
+        for (const struct conn *c = nodes[i].bus->conns; c; c = c->next)
+            if (c->state != CONN_UP)
+                return false;
     return count_conns(one->bus) == 4 && count_conns(two->bus) == 4 && count_conns(three->bus) == 4;
 }
 

@@ -104,8 +104,10 @@ static void test_entries_of_any_length_survive_a_restart(void **state)
 
 static void test_unpadded_entries_would_be_lost(void **state)
 {
-    if (LIBRAFT_IGNORES_FAILURES)
-        skip(); /* 0.22 never writes them */
+    if (LIBRAFT_IGNORES_FAILURES) {
+        puts("skip consensus_disk_test: libraft 0.22 never writes unpadded entries");
+        skip();
+    }
     assert_int_not_equal(tokens_after_restart(*state, true), 6);
 }
 

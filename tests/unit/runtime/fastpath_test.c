@@ -362,7 +362,7 @@ static void unusual_packets_take_the_normal_path(void **state)
     p = usual;
     p.ip.ttl = 1;
     assert_false(stays_after(programs, &c, p, 0));
-    for (int i = 0; i < NETNAME_MAC; i++) {
+    for (size_t i = 0; i < NETNAME_MAC; i++) {
         p = usual;
         p.eth.h_source[i] ^= 2;
         assert_false(stays_after(programs, &c, p, 0));

@@ -133,6 +133,13 @@ static void a_step_that_wakes_itself_lets_the_loop_poll(void **state)
     assert_in_range(p->steps, 1, 2); /* newer versions of libuv run timers twice in a turn */
 }
 
+/* Outside of a poll, this counts as work. */
+static void work_long(uv_check_t *check)
+{
+    (void)check;
+    usleep(10000);
+}
+
 static void a_step_that_yields_waits_for_a_short_turn_but_not_for_ever(void **state)
 {
     (void)state;
@@ -142,11 +149,16 @@ static void a_step_that_yields_waits_for_a_short_turn_but_not_for_ever(void **st
     d.stalls = stalls_new(&d.loop);
     controller_wake(patient->controller);
     controller_wake(other->controller);
+    /* Older versions of libuv run the timers before the poll, and newer ones after it. */
+    static uv_check_t after_poll;
+    uv_check_init(&d.loop, &after_poll);
+    uv_check_start(&after_poll, work_long);
+    work_long(NULL);
     for (; patient->steps == 0 && turns < 100; turns++) {
-        usleep(10000); /* outside of a poll, this counts as work */
         turn();
         assert_int_equal(other->steps, 1);
     }
+    uv_close((uv_handle_t *)&after_poll, NULL);
     assert_in_range(turns, 2, 5);
     stalls_free(steal(&d.stalls));
 }
