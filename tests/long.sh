@@ -39,7 +39,7 @@ run() { # run PART...
         if [ -z "$(overrides)" ]; then
             for name in $(compgen -e | grep -vixE "$NEUTRAL"); do environment+=(-u "$name"); done
         fi
-        env "${environment[@]}" STRICT=1 make --no-print-directory "long-$part" || outcome=failed failed+=("$part")
+        env "${environment[@]}" STRICT=1 make -s say= "long-$part" || outcome=failed failed+=("$part")
         if [ -n "$(overrides)" ]; then
             echo "$part $outcome, which is not recorded because of $(overrides)"
         elif is_committed && [ "$before" = "$(product)" ]; then
