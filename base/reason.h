@@ -195,6 +195,7 @@ struct err;
     X(ADDING_VOTER, "adding_voter")                                                                \
     X(QUORUM_AT_RISK, "quorum_at_risk")                                                            \
     X(VERSION_MISMATCH, "version_mismatch")                                                        \
+    X(RESTART_NEEDED, "restart_needed")                                                            \
     X(CA_EXPIRING, "ca_expiring")                                                                  \
     X(SITE_CA_EXPIRING, "site_ca_expiring")                                                        \
     X(CA_ROTATING, "ca_rotating")                                                                  \
@@ -230,6 +231,8 @@ struct err;
     X(DNS_UNAVAILABLE, "dns_unavailable")                                                          \
     X(CONTAINERS_UNREACHABLE, "containers_unreachable")                                            \
     X(PUBLISHED_PORTS_UNREACHABLE, "published_ports_unreachable")                                  \
+    X(PROBE_FAILED, "probe_failed")                                                                \
+    X(CLAIM_CONFLICT, "claim_conflict")                                                            \
     X(PACKET_LOSS, "packet_loss")                                                                  \
     X(TRAFFIC_NOT_ENCRYPTED, "traffic_not_encrypted")                                              \
     X(ENCRYPTION_PENDING, "encryption_pending")                                                    \
