@@ -22,10 +22,10 @@ PACKAGES = build-essential pkg-config \
 # Beside the dynamic busybox, deploy/demo/busybox.sh gets the static one.
 PACKAGES += $(if $(wildcard /bin/busybox),,busybox-static)
 # What "make check" needs besides, and what the other tiers add.
-CHECK_PACKAGES = libcmocka-dev mold git python3 restic wireguard-go attr libcap2-bin openssl xfsprogs xz-utils
+CHECK_PACKAGES = libcmocka-dev mold git python3 restic wireguard-go iptables attr libcap2-bin openssl xfsprogs xz-utils
 TEST_PACKAGES = chromium dpkg-dev clang clang-format clang-tidy lld libclang-rt-dev bind9-dnsutils dnsmasq-base pebble unbound \
   buildah slirp4netns openssh-client python3-grpcio python3-websockets python3-aiosmtpd \
-  sqlite3 docker-registry e2fsprogs drbd-utils postgresql-client iptables ufw socat strace faketime qemu-system-x86 cpio kmod debootstrap gpg gpg-agent gpgv eatmydata tmux zsh fish python3-yaml skopeo umoci wrk
+  sqlite3 docker-registry e2fsprogs drbd-utils postgresql-client ufw socat strace faketime qemu-system-x86 cpio kmod debootstrap gpg gpg-agent gpgv eatmydata tmux zsh fish python3-yaml skopeo umoci wrk
 # Debian 13 has the client in a package of its own. A Docker that is installed already is used as it is.
 TEST_PACKAGES += $(if $(wildcard /usr/bin/dockerd),,docker.io docker-compose $$(apt-cache pkgnames docker-cli | grep -x docker-cli))
 # Debian 12 has it in QEMU's package.

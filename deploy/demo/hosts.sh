@@ -65,7 +65,11 @@ host_net() {
     ip -n "$LAB-$1" route add default via "$PREFIX.254"
     local address
     for address in ${LAB_UNREACHABLE:-}; do ip -n "$LAB-$1" rule add to "$address" priority 32765 unreachable; done
+    host_prepare "$1"
 }
+
+# Tests replace this, to give host N more routes, rules and settings.
+host_prepare() { :; }
 
 # host_entry N: sets entry to the command that a program of host N is started with.
 host_entry() { entry=(nsenter --net="/run/netns/$LAB-$1"); }

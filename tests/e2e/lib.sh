@@ -11,6 +11,7 @@
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 . "$top/deploy/demo/hosts.sh"
 . "$top/tests/e2e/lib/assertions.sh"
+. "$top/tests/e2e/lib/profiles.sh"
 WHERRY=${WHERRY_PROGRAMS:-$top/build/release/bin}/wherry
 # LAB_CLIENT=PATH runs the commands with another binary than the daemons.
 [ -z "${LAB_CLIENT:-}" ] || WHERRY_DAEMON=$WHERRY WHERRY=$LAB_CLIENT

@@ -95,6 +95,7 @@ host_net() {
     ip -n "$LAB-$1" addr add "$HOME_PREFIX.$last/24" dev eth0
     ip -n "$LAB-$1" link set eth0 up
     ip -n "$LAB-$1" route add default via "$HOME_PREFIX.254"
+    host_prepare "$1"
 }
 
 # The namespace with the switch that host N is plugged into.
