@@ -7,7 +7,7 @@
 
 #include <errno.h>
 #include <libmnl/libmnl.h>
-#include <linux/fib_rules.h>
+#include <linux/netconf.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/rtnetlink.h>
@@ -22,9 +22,9 @@ enum {
 
 int netwatch_open(int bus, struct err *err)
 {
-    static const unsigned char routes[] = {RTNLGRP_LINK,       RTNLGRP_IPV4_IFADDR,
-                                           RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV6_ROUTE,
-                                           RTNLGRP_IPV4_RULE,  RTNLGRP_IPV6_RULE};
+    static const unsigned char routes[] = {
+        RTNLGRP_LINK,      RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV4_ROUTE,   RTNLGRP_IPV6_ROUTE,
+        RTNLGRP_IPV4_RULE, RTNLGRP_IPV6_RULE,   RTNLGRP_IPV4_NETCONF, RTNLGRP_IPV6_NETCONF};
     static const unsigned char tables[] = {NFNLGRP_NFTABLES};
     const unsigned char *groups = bus == NETLINK_ROUTE ? routes : tables;
     size_t n = bus == NETLINK_ROUTE ? sizeof(routes) : sizeof(tables);
@@ -55,11 +55,13 @@ static bool came_up(const struct nlmsghdr *msg)
     return attrs[IFLA_IFNAME] && !netname_is_port_name(mnl_attr_get_str(attrs[IFLA_IFNAME]));
 }
 
-static bool was_our_rule(const struct nlmsghdr *msg)
+/* A new link is announced with all its settings, and a change with only one. */
+static bool is_changed_setting(const struct nlmsghdr *msg)
 {
-    const struct nlattr *attrs[FRA_PRIORITY + 1];
-    netlink_attributes(msg, sizeof(struct fib_rule_hdr), attrs, FRA_PRIORITY);
-    return netlink_u32(attrs[FRA_PRIORITY]) == NETNAME_RULE_PRIORITY;
+    const struct nlattr *attrs[NETCONFA_PROXY_NEIGH + 1];
+    netlink_attributes(msg, sizeof(struct netconfmsg), attrs, NETCONFA_PROXY_NEIGH);
+    return (attrs[NETCONFA_FORWARDING] || attrs[NETCONFA_RP_FILTER]) &&
+           !attrs[NETCONFA_PROXY_NEIGH];
 }
 
 static bool was_our_route(const struct nlmsghdr *msg)
@@ -78,9 +80,11 @@ static bool disturbs(const struct nlmsghdr *msg)
         return came_up(msg);
     case RTM_NEWADDR: /* with one that goes, routes go that have it as their source */
     case RTM_DELADDR:
-        return true;
+    case RTM_NEWRULE: /* ours may have to move */
     case RTM_DELRULE:
-        return was_our_rule(msg);
+        return true;
+    case RTM_NEWNETCONF:
+        return is_changed_setting(msg);
     case RTM_DELROUTE:
         return was_our_route(msg);
     case NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWGEN: /* the end of each change */
@@ -90,23 +94,36 @@ static bool disturbs(const struct nlmsghdr *msg)
     }
 }
 
-bool netwatch_read(int fd)
+static enum netwatch_change judge_event(const struct nlmsghdr *msg)
+{
+    if (disturbs(msg))
+        return NETWATCH_REPAIR;
+    /* Router advertisements renew IPv6 routes all the time. */
+    const uint8_t *family = mnl_nlmsg_get_payload(msg);
+    const bool is_route = (msg->nlmsg_type == RTM_NEWROUTE || msg->nlmsg_type == RTM_DELROUTE) &&
+                          mnl_nlmsg_get_payload_len(msg) > 0 && *family == AF_INET;
+    return is_route && !netlink_is_own(msg) ? NETWATCH_ROUTES : NETWATCH_NONE;
+}
+
+enum netwatch_change netwatch_read(int fd)
 {
     _Alignas(struct nlmsghdr) char buffer[RECEIVE_BYTES];
-    bool disturbed = false;
+    enum netwatch_change change = NETWATCH_NONE;
     for (;;) {
         ssize_t got = recv(fd, buffer, sizeof(buffer), 0);
         if (got < 0 && errno == EINTR)
             continue;
         if (got < 0 && errno == ENOBUFS) { /* more than it could hold: it may have been that */
-            disturbed = true;
+            change = NETWATCH_REPAIR;
             continue;
         }
         if (got <= 0)
-            return disturbed;
+            return change;
         int left = (int)got;
         for (const struct nlmsghdr *msg = (const void *)buffer; mnl_nlmsg_ok(msg, left);
-             msg = mnl_nlmsg_next(msg, &left))
-            disturbed |= disturbs(msg);
+             msg = mnl_nlmsg_next(msg, &left)) {
+            const enum netwatch_change event = judge_event(msg);
+            change = event > change ? event : change;
+        }
     }
 }

@@ -8,22 +8,26 @@
  * waiting for the next poll. Changes by this process are ignored.
  *
  *     fd = netwatch_open(NETLINK_ROUTE, err);      watches the calling thread's namespace
- *     when fd is readable and netwatch_read(fd) is true: check and repair the configuration
+ *     when fd is readable and netwatch_read(fd) is NETWATCH_REPAIR: check and repair the
+ * configuration
  */
 #ifndef WHERRY_RUNTIME_NET_NET_CONFIG_WATCH_H
 #define WHERRY_RUNTIME_NET_NET_CONFIG_WATCH_H
 
-#include <stdbool.h>
-
 struct err;
 
-/* Subscribe to changes of links, addresses, routes and rules (NETLINK_ROUTE), or of nftables
- * (NETLINK_NETFILTER). Returns a descriptor for the caller to poll and close, or a negative error
- * code. */
+enum netwatch_change {
+    NETWATCH_NONE,
+    NETWATCH_ROUTES, /* only the machine's own routes have changed */
+    NETWATCH_REPAIR, /* something of Wherry's may be gone, or rules or settings have changed */
+};
+
+/* Subscribe to changes of links, addresses, routes, rules and settings (NETLINK_ROUTE), or of
+ * nftables (NETLINK_NETFILTER). Returns a descriptor for the caller to poll and close, or a
+ * negative error code. */
 int netwatch_open(int bus, struct err *err);
 
-/* Read all pending events; never blocks. Returns true if part of Wherry's network configuration may
- * have been removed, or if the rules have changed. */
-bool netwatch_read(int fd);
+/* Read all pending events without blocking, and return the most serious change. */
+enum netwatch_change netwatch_read(int fd);
 
 #endif

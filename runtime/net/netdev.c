@@ -74,6 +74,9 @@ static void on_link(const struct nlmsghdr *msg, void *arg)
     dev.master = netlink_u32(attrs[IFLA_MASTER]);
     netlink_bytes(attrs[IFLA_ADDRESS], dev.mac, sizeof(dev.mac));
     dev.route_localnet = devconf(attrs[IFLA_AF_SPEC], IPV4_DEVCONF_ROUTE_LOCALNET);
+    dev.type = info->ifi_type;
+    dev.src_valid_mark = devconf(attrs[IFLA_AF_SPEC], IPV4_DEVCONF_SRC_VMARK);
+    dev.forwarding = devconf(attrs[IFLA_AF_SPEC], IPV4_DEVCONF_FORWARDING);
     dev.rp_filter = devconf(attrs[IFLA_AF_SPEC], IPV4_DEVCONF_RP_FILTER);
     if (strcmp(dev.kind, "vxlan") == 0)
         read_vxlan(link[IFLA_INFO_DATA], &dev);
@@ -227,6 +230,8 @@ static void put_devconf(struct netlink *nl, const char *name, uint32_t rp_filter
     struct nlattr *conf = mnl_attr_nest_start(msg, IFLA_INET_CONF);
     mnl_attr_put_u32(msg, IPV4_DEVCONF_ROUTE_LOCALNET, 1);
     mnl_attr_put_u32(msg, IPV4_DEVCONF_RP_FILTER, rp_filter);
+    if (str_equal(name, NETNAME_TUNNEL))
+        mnl_attr_put_u32(msg, IPV4_DEVCONF_SRC_VMARK, 1);
     mnl_attr_nest_end(msg, conf);
     mnl_attr_nest_end(msg, inet);
     mnl_attr_nest_end(msg, spec);
@@ -325,7 +330,8 @@ int netdev_ensure_tunnel(struct netlink *nl, const struct netdevs *devs, const s
     }
     if (dev && dev->vxlan_local.s_addr != tunnel_source(plan).s_addr)
         set_tunnel_source(nl, tunnel_source(plan));
-    if (plan->tunnelled && (!dev || !dev->route_localnet || dev->rp_filter != rp_filter))
+    if (plan->tunnelled &&
+        (!dev || !dev->route_localnet || !dev->src_valid_mark || dev->rp_filter != rp_filter))
         put_devconf(nl, NETNAME_TUNNEL, rp_filter);
     if (plan->tunnelled && (!dev || !dev->up || dev->mtu != mtu))
         netdev_up(nl, NETNAME_TUNNEL, mtu);

@@ -26,7 +26,10 @@ struct netdev {
     uint8_t mac[NETNAME_MAC];
     bool up;
     bool route_localnet;
+    bool src_valid_mark;
     uint32_t rp_filter;
+    uint32_t forwarding; /* of IPv4 */
+    uint16_t type;       /* ARPHRD_* */
     /* Of a VXLAN device. */
     uint32_t vxlan_id;
     uint16_t vxlan_port;

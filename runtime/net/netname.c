@@ -68,7 +68,20 @@ void netname_peer_mac(uint32_t id, uint8_t out[NETNAME_MAC])
     memcpy(out, mac, NETNAME_MAC);
 }
 
+struct network_prefix netname_range(const char *claim)
+{
+    struct network_prefix range;
+    check(netprefix_parse(claim, &range));
+    return range;
+}
+
 struct in_addr netname_peer_hop(uint32_t id)
+{
+    check(id <= NODE_ID_MAX);
+    return (struct in_addr){htonl(0xf0560000 | id)};
+}
+
+struct in_addr netname_old_hop(uint32_t id)
 {
     check(id <= NODE_ID_MAX);
     /* Node 0 does not exist: its place is for the one that would fall on the gateway. */

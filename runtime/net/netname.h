@@ -9,30 +9,33 @@
 #define WHERRY_RUNTIME_NET_NETNAME_H
 
 #include "base/net/netip.h"
+#include "runtime/net/claims.h"
 
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-#define NETNAME_TUNNEL      "wherry0" /* the VXLAN device */
-#define NETNAME_MESH        "wherry1" /* the WireGuard device */
-#define NETNAME_PORT_PREFIX "wv"      /* host ends of veths: this and 8 hexadecimal digits */
-#define NETNAME_INNER       "eth0"    /* the container's end */
+#define NETNAME_TUNNEL CLAIM_TUNNEL_DEVICE /* the VXLAN device */
+#define NETNAME_MESH   CLAIM_MESH_DEVICE   /* the WireGuard device */
+#define NETNAME_PORT_PREFIX                                                                        \
+    CLAIM_VETH_PREFIX        /* host ends of veths: this and 8 hexadecimal digits */
+#define NETNAME_INNER "eth0" /* the container's end */
 
 enum {
-    NETNAME_NAME = 16,            /* IFNAMSIZ */
-    NETNAME_MAC = 6,              /* ETH_ALEN */
-    NETNAME_PROTOCOL = 87,        /* of our routes and rules */
-    NETNAME_MESH_PROTOCOL = 88,   /* of the routes to mesh and relay addresses */
-    NETNAME_PORT_GROUP = 87,      /* link group of host ends, since they have conntrack zones */
-    NETNAME_MESH_BITS = 16,       /* prefix length of both ranges */
-    NETNAME_RULE_PRIORITY = 8700, /* of our rules */
-    NETNAME_MARK = 0x57480000,    /* + node id: reply through this peer; also the table's number */
+    NETNAME_NAME = 16,                           /* IFNAMSIZ */
+    NETNAME_MAC = 6,                             /* ETH_ALEN */
+    NETNAME_PROTOCOL = CLAIM_PROTOCOL,           /* of our routes and rules */
+    NETNAME_MESH_PROTOCOL = CLAIM_MESH_PROTOCOL, /* of the routes to mesh and relay addresses */
+    NETNAME_PORT_GROUP =
+        CLAIM_LINK_GROUP,   /* link group of host ends, since they have conntrack zones */
+    NETNAME_MESH_BITS = 16, /* prefix length of both ranges */
+    NETNAME_RULE_PRIORITY = CLAIM_PRIORITY, /* of our rules */
+    NETNAME_MARK = CLAIM_MARK, /* + node id: reply through this peer; also the table's number */
     NETNAME_MARK_PLAIN = NETNAME_MARK,  /* no node has id 0: by plain routes where there are some */
     NETNAME_MARK_MEMBER = NETNAME_MARK, /* of a connection by IPv6: a member began it */
-    NETNAME_MARK_MASK = 0xffff0000,
+    NETNAME_MARK_MASK = CLAIM_MARK_MASK,
     NETNAME_MARK_VISITOR =
-        0x57470000, /* to a site, which only "internet" of an egress rule allows */
+        CLAIM_VISITOR_MARK, /* to a site, which only "internet" of an egress rule allows */
     NETNAME_TABLE_MAIN = 254,
     NETNAME_TABLE_LOCAL = 255,
 };
@@ -48,6 +51,12 @@ void netname_peer_mac(uint32_t id, uint8_t out[NETNAME_MAC]);
 
 /* The next hop that stands for a member; its VXLAN device has this address. */
 struct in_addr netname_peer_hop(uint32_t id);
+
+/* Return the hop that releases up to 0.11.0 give to node @id, and at which they ping it. */
+struct in_addr netname_old_hop(uint32_t id);
+
+/* Return @claim, which is one of the ranges in claims.h. */
+struct network_prefix netname_range(const char *claim);
 
 /* The same for IPv6, "fd57:6865:7272:7900::ID": its loopback device has this address, which is what
  * containers see of the machine. */

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/os/user_namespace.h"
+#include "runtime/net/forwarding.h"
 #include "runtime/net/network.h"
 
 #include <errno.h>
@@ -111,6 +112,8 @@ static int finish_new(int home, const char *path, struct err *err)
     int rc = loopback_up(err);
     if (rc == 0)
         rc = free_ports(err);
+    if (rc == 0)
+        rc = forwarding_normalize(err);
     if (rc == 0 && mount(self_path, path, NULL, MS_BIND, NULL) < 0)
         rc = err_errno(err, errno, "mount a network namespace at %s", path);
     netns_leave(home);

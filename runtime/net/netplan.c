@@ -52,6 +52,10 @@ int netplan_compare_rules(const void *a, const void *b)
     const struct net_rule *x = a, *y = b;
     if (x->six != y->six)
         return order(x->six, y->six);
+    if (x->kind != y->kind)
+        return order(x->kind, y->kind);
+    if (x->kind == NET_RULE_RANGE)
+        return compare_prefixes(&x->to, &y->to);
     return x->mark != y->mark ? order(x->mark, y->mark)
                               : memcmp(&x->from, &y->from, sizeof(x->from));
 }
@@ -136,15 +140,15 @@ static void plan_networks(struct netplan *plan)
 bool netplan_is_ours(const struct netplan *plan, const struct in6_addr *address)
 {
     /* The last range that begins before it: they do not overlap. */
-    size_t low = 0, high = plan->ranges_n;
+    size_t low = 0, high = plan->networks_n;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (netip_compare(&plan->ranges[middle].address, address) <= 0)
+        if (netip_compare(&plan->networks[middle].address, address) <= 0)
             low = middle + 1;
         else
             high = middle;
     }
-    return low > 0 && netprefix_contains(&plan->ranges[low - 1], address);
+    return low > 0 && netprefix_contains(&plan->networks[low - 1], address);
 }
 
 /* The pool, and what lies outside of it, by address. */
@@ -201,8 +205,11 @@ static void plan_peers(struct netplan *plan)
     }
     for (size_t i = 0; i < plan->peers_n; i++)
         plan->by_hop |= plan->peers[i]->twin || state->underlay.s_addr == 0;
+    /* Where the old hop was the node's address, connections and containers may still use it. */
+    plan->old_hops = (state->has_old_nodes && plan->peers_n > 0) ||
+                     (plan->link.has_old_hop && (plan->by_hop || state->underlay.s_addr == 0));
     if (plan->by_hop)
-        plan->source = netname_peer_hop(state->node_id);
+        plan->source = (state->has_old_nodes ? netname_old_hop : netname_peer_hop)(state->node_id);
 }
 
 /* Why @endpoint cannot be connected, or NULL. */
@@ -352,10 +359,11 @@ const uint8_t *netplan_peer_mac(const struct netplan *plan, const struct network
 
 /* Its hop by a plain route, for probes: where there is none it must not be the tunnel that answers.
  */
-static void plan_plain_hop(struct netplan *plan, const struct network_peer *peer)
+static void plan_plain_hop(struct netplan *plan, const struct network_peer *peer,
+                           struct in_addr address)
 {
     struct net_route route = {.table = NETNAME_MARK_PLAIN, .type = RTN_UNREACHABLE};
-    struct in6_addr hop = netip_from4(netname_peer_hop(peer->id));
+    struct in6_addr hop = netip_from4(address);
     route.prefix = netprefix_of(&hop);
     plan->linked |= is_linked(plan, peer);
     if (is_linked(plan, peer) && !peer->encrypted) {
@@ -378,6 +386,17 @@ static uint32_t mtu_of(const struct network_peer *peer, bool six)
     return six && peer->mtu && peer->mtu < NETWORK_MTU6_MIN ? NETWORK_MTU6_MIN : peer->mtu;
 }
 
+static void plan_hop(struct netplan *plan, struct in6_addr hop, struct in6_addr own,
+                     const uint8_t mac[NETNAME_MAC])
+{
+    add_neighbor(plan, NETNAME_TUNNEL, &hop, mac);
+    add_route(plan, &(struct net_route){.table = NETNAME_TABLE_MAIN,
+                                        .prefix = netprefix_of(&hop),
+                                        .type = RTN_UNICAST,
+                                        .dev = NETNAME_TUNNEL,
+                                        .source = own});
+}
+
 /* Of one family: what its mark leads to, and its hop itself, for probes and as what its containers
  * see of it. */
 static void plan_peer_family(struct netplan *plan, const struct network_peer *peer,
@@ -385,18 +404,13 @@ static void plan_peer_family(struct netplan *plan, const struct network_peer *pe
 {
     uint32_t mark = NETNAME_MARK | peer->id;
     struct in6_addr hop = hop_of(peer->id, six);
-    add_neighbor(plan, NETNAME_TUNNEL, &hop, mac);
-    plan->rules[plan->rules_n++] = (struct net_rule){.mark = mark, .six = six};
+    LIST_ADD(plan->rules) = (struct net_rule){.mark = mark, .six = six};
     struct net_route all = {.table = mark, .type = RTN_UNICAST, .dev = NETNAME_TUNNEL};
     all.prefix = netprefix_all(six);
     all.via = hop;
     all.mtu = mtu_of(peer, six);
     add_route(plan, &all);
-    struct net_route itself = {
-        .table = NETNAME_TABLE_MAIN, .type = RTN_UNICAST, .dev = NETNAME_TUNNEL};
-    itself.prefix = netprefix_of(&hop);
-    itself.source = hop_of(plan->state->node_id, six);
-    add_route(plan, &itself);
+    plan_hop(plan, hop, hop_of(plan->state->node_id, six), mac);
 }
 
 static void plan_peer_routes(struct netplan *plan, const struct network_peer *peer)
@@ -407,7 +421,12 @@ static void plan_peer_routes(struct netplan *plan, const struct network_peer *pe
     plan_peer_family(plan, peer, tunnel->mac, false);
     if (plan->six)
         plan_peer_family(plan, peer, tunnel->mac, true);
-    plan_plain_hop(plan, peer);
+    plan_plain_hop(plan, peer, netname_peer_hop(peer->id));
+    if (!plan->old_hops)
+        return;
+    plan_hop(plan, netip_from4(netname_old_hop(peer->id)),
+             netip_from4(netname_old_hop(plan->state->node_id)), tunnel->mac);
+    plan_plain_hop(plan, peer, netname_old_hop(peer->id));
 }
 
 static void plan_remote_route(struct netplan *plan, const struct network_remote *remote)
@@ -509,6 +528,32 @@ static void plan_gateways(struct netplan *plan)
     }
 }
 
+static void add_range_rule(struct netplan *plan, struct network_prefix range)
+{
+    LIST_ADD(plan->rules) =
+        (struct net_rule){.kind = NET_RULE_RANGE, .six = !netprefix_is4(&range), .to = range};
+}
+
+/* Those that belong to no single peer, in the order in which they are safe to add. */
+static void plan_rules(struct netplan *plan)
+{
+    if (plan->peers_n > 0) {
+        LIST_ADD(plan->rules) = (struct net_rule){.kind = NET_RULE_TUNNEL};
+        LIST_ADD(plan->rules) = (struct net_rule){.mark = NETNAME_MARK_PLAIN};
+        add_range_rule(plan, netname_range(CLAIM_HOPS));
+    }
+    if (plan->peers_n > 0 && plan->six) {
+        LIST_ADD(plan->rules) = (struct net_rule){.kind = NET_RULE_TUNNEL, .six = true};
+        add_range_rule(plan, netname_range(CLAIM_HOPS6));
+    }
+    if (plan->state->mesh_port != 0) {
+        add_range_rule(plan, netname_range(CLAIM_MESH));
+        add_range_rule(plan, netname_range(CLAIM_RELAYS));
+    }
+    for (size_t i = 0; i < plan->ranges_n && plan->networks_n > 0; i++)
+        add_range_rule(plan, plan->ranges[i]);
+}
+
 static void plan_routes(struct netplan *plan)
 {
     const struct network_state *state = plan->state;
@@ -516,20 +561,21 @@ static void plan_routes(struct netplan *plan)
     size_t ways = plan->link.dev[0] ? 2 : 1; /* to what is on a peer */
     for (size_t i = 0; i < plan->ports_n; i++)
         local += plan->ports[i].endpoint->addresses_n;
-    plan->routes = mem_alloc(local + 5 * peers + ways * state->remotes_n + plan->ranges_n +
+    plan->routes = mem_alloc(local + 7 * peers + ways * state->remotes_n + plan->networks_n +
                                  plan->services_n + state->gateways_n + 2,
                              sizeof(*plan->routes));
-    plan->neighbors = mem_alloc(local + 2 * peers + 1, sizeof(*plan->neighbors));
+    plan->neighbors = mem_alloc(local + 3 * peers + 1, sizeof(*plan->neighbors));
     plan->tunnels = mem_alloc(peers + 1, sizeof(*plan->tunnels));
-    plan->rules = mem_alloc(2 * peers + 2, sizeof(*plan->rules));
-    if (peers)
-        plan->rules[plan->rules_n++].mark = NETNAME_MARK_PLAIN;
+    plan_rules(plan);
     /* What has no container must not leave by the default route. */
     struct net_route unreachable = {.table = NETNAME_TABLE_MAIN, .type = RTN_UNREACHABLE};
-    for (size_t i = 0; i < plan->ranges_n; i++) {
-        unreachable.prefix = plan->ranges[i];
+    for (size_t i = 0; i < plan->networks_n; i++) {
+        unreachable.prefix = plan->networks[i];
         add_route(plan, &unreachable);
     }
+    unreachable.prefix = netname_range(CLAIM_HOPS);
+    if (peers)
+        add_route(plan, &unreachable);
     plan_service_routes(plan);
     for (size_t i = 0; i < peers; i++)
         plan_peer_routes(plan, plan->peers[i]);

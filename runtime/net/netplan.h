@@ -47,6 +47,7 @@ struct net_link {
     size_t machines_n;
     bool
         refuses; /* a firewall takes nothing for containers from it: all is to come by the tunnel */
+    bool has_old_hop; /* the tunnel device still has our old hop */
 };
 
 /* Where the VXLAN device sends frames for a peer. Key: mac. */
@@ -55,12 +56,23 @@ struct net_tunnel {
     struct in_addr underlay;
 };
 
-/* Packets of IPv4 or IPv6 with this mark, or those of one source, are routed by the table of the
- * mark's number. */
+enum net_rule_kind {
+    /* Packets with the mark, or those of one source, take the table of the mark's number. */
+    NET_RULE_MARK,
+    /* Marked packets from the tunnel take the main table. With src_valid_mark, the kernel checks a
+     * task's marked reply by looking up the reverse path in this way. */
+    NET_RULE_TUNNEL,
+    /* Packets to our addresses in a range take the main table, and not a VPN's. */
+    NET_RULE_RANGE,
+    NET_RULE_KINDS,
+};
+
 struct net_rule {
+    enum net_rule_kind kind;
     bool six;
     uint32_t mark;
-    struct in6_addr from; /* "::": the mark counts */
+    struct in6_addr from;     /* "::": the mark counts */
+    struct network_prefix to; /* of NET_RULE_RANGE */
 };
 
 /* The veth of an endpoint. Key: name. */
@@ -81,11 +93,13 @@ struct netplan {
     struct net_link link;    /* dev "": not known */
     bool linked;             /* there are peers on it */
     bool no_conntrack_zones; /* the kernel lacks them; set by the caller */
+    bool old_hops;           /* nodes have their old hops too */
+    bool is_router[2];       /* it forwards IPv4 or IPv6 for others; set by the caller */
     struct network_prefix *networks;
     size_t networks_n;
     struct network_prefix *ranges; /* the pool, and networks outside of it */
     size_t ranges_n;
-    struct in6_addr *gateways; /* addresses in those that are this machine's own */
+    struct in6_addr *gateways; /* addresses in networks that are this machine's own */
     size_t gateways_n;
     struct net_port *ports;
     size_t ports_n;
@@ -127,7 +141,7 @@ const struct network_service *netplan_find_service(const struct netplan *plan,
 /* The MAC that @peer has on the link, or NULL. */
 const uint8_t *netplan_peer_mac(const struct netplan *plan, const struct network_peer *peer);
 
-/* True when @address is in one of the cluster's ranges. */
+/* True when @address is in one of the cluster's networks. */
 bool netplan_is_ours(const struct netplan *plan, const struct in6_addr *address);
 
 /* True when a container here or on a peer has @address. */

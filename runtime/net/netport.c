@@ -9,6 +9,7 @@
 #include "runtime/net/netns.h"
 #include "runtime/net/netplan.h"
 #include "runtime/net/netroute.h"
+#include "runtime/net/netrule.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -155,7 +156,7 @@ static int inner_setup(const struct net_port *port, const struct netdev *link, u
     struct net_rule rules[NETWORK_ENDPOINT_ADDRESSES];
     size_t routes_n = netlan_routes(port, routes, inner_routes(port->endpoint, routes));
     rc = netroute_sync(nl, &devs, routes, routes_n, NULL, err);
-    return rc < 0 ? rc : netroute_sync_rules(nl, rules, netlan_rules(port, rules), err);
+    return rc < 0 ? rc : netrule_sync(nl, rules, netlan_rules(port, rules), false, err);
 }
 
 static int create_pair(struct netlink *nl, const struct net_port *port, uint32_t mtu,

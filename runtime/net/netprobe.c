@@ -27,23 +27,20 @@ struct body {
 
 struct netprobe {
     int tunnel, plain; /* answers to both are read from the first */
+    uint32_t node_id;
     uint16_t id;
     unsigned char secret[8];
     char packet[PACKET_MAX];
 };
 
-static int open_socket(struct in_addr from, uint32_t mark, uint32_t icmp_types, int *ret,
-                       struct err *err)
+static int open_socket(uint32_t mark, uint32_t icmp_types, int *ret, struct err *err)
 {
-    const int one = 1, probe = IP_PMTUDISC_PROBE;
+    const int probe = IP_PMTUDISC_PROBE;
     const struct icmp_filter filter = {.data = ~icmp_types};
-    const struct sockaddr_in here = {.sin_family = AF_INET, .sin_addr = from};
     *ret = socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMP);
     if (*ret < 0 || setsockopt(*ret, SOL_RAW, ICMP_FILTER, &filter, sizeof(filter)) < 0 ||
-        setsockopt(*ret, IPPROTO_IP, IP_FREEBIND, &one, sizeof(one)) < 0 ||
         setsockopt(*ret, IPPROTO_IP, IP_MTU_DISCOVER, &probe, sizeof(probe)) < 0 ||
-        (mark && setsockopt(*ret, SOL_SOCKET, SO_MARK, &mark, sizeof(mark)) < 0) ||
-        bind(*ret, (const struct sockaddr *)&here, sizeof(here)) < 0)
+        (mark && setsockopt(*ret, SOL_SOCKET, SO_MARK, &mark, sizeof(mark)) < 0))
         return err_errno(err, errno, "create a socket to ping other nodes");
     return 0;
 }
@@ -70,12 +67,12 @@ int netprobe_open(uint32_t node_id, struct netprobe **ret, struct err *err)
     probe->tunnel = probe->plain = -1;
     random_bytes(probe->secret, sizeof(probe->secret));
     random_bytes(&probe->id, sizeof(probe->id));
-    struct in_addr from = netname_peer_hop(node_id);
-    int rc = open_socket(from, 0, 1U << ICMP_ECHOREPLY, &probe->tunnel, err);
+    probe->node_id = node_id;
+    int rc = open_socket(0, 1U << ICMP_ECHOREPLY, &probe->tunnel, err);
     if (rc == 0)
         rc = take_only(probe->tunnel, probe->id, err);
     if (rc == 0)
-        rc = open_socket(from, NETNAME_MARK_PLAIN, 0, &probe->plain, err);
+        rc = open_socket(NETNAME_MARK_PLAIN, 0, &probe->plain, err);
     if (rc < 0) {
         netprobe_close(probe);
         return rc;
@@ -114,8 +111,28 @@ static uint16_t checksum(const char *data, size_t len)
     return (uint16_t)~sum;
 }
 
-int netprobe_send(struct netprobe *probe, uint32_t peer, enum netprobe_kind kind, uint16_t number,
-                  size_t size)
+static int send_between(int fd, struct in_addr from, struct in_addr to, struct iovec data)
+{
+    const struct in_pktinfo source = {.ipi_spec_dst = from};
+    struct sockaddr_in there = {.sin_family = AF_INET, .sin_addr = to};
+    union {
+        struct cmsghdr header;
+        char bytes[CMSG_SPACE(sizeof(source))];
+    } control = {.bytes = {0}};
+    control.header = (struct cmsghdr){
+        .cmsg_len = CMSG_LEN(sizeof(source)), .cmsg_level = IPPROTO_IP, .cmsg_type = IP_PKTINFO};
+    memcpy(control.bytes + CMSG_LEN(0), &source, sizeof(source));
+    const struct msghdr message = {.msg_name = &there,
+                                   .msg_namelen = sizeof(there),
+                                   .msg_iov = &data,
+                                   .msg_iovlen = 1,
+                                   .msg_control = &control,
+                                   .msg_controllen = sizeof(control)};
+    return sendmsg(fd, &message, 0) < 0 ? ERR_IO : 0;
+}
+
+int netprobe_send(struct netprobe *probe, uint32_t peer, bool is_old, enum netprobe_kind kind,
+                  uint16_t number, size_t size)
 {
     struct icmphdr header = {.type = ICMP_ECHO,
                              .un.echo = {.id = htons(probe->id), .sequence = htons(number)}};
@@ -131,11 +148,9 @@ int netprobe_send(struct netprobe *probe, uint32_t peer, enum netprobe_kind kind
     memcpy(probe->packet + sizeof(header), &body, sizeof(body));
     header.checksum = checksum(probe->packet, len);
     memcpy(probe->packet, &header, sizeof(header));
-    const struct sockaddr_in there = {.sin_family = AF_INET, .sin_addr = netname_peer_hop(peer)};
-    int fd = kind == NETPROBE_PLAIN ? probe->plain : probe->tunnel;
-    return sendto(fd, probe->packet, len, 0, (const struct sockaddr *)&there, sizeof(there)) < 0
-               ? ERR_IO
-               : 0;
+    struct in_addr (*const hop)(uint32_t id) = is_old ? netname_old_hop : netname_peer_hop;
+    return send_between(kind == NETPROBE_PLAIN ? probe->plain : probe->tunnel, hop(probe->node_id),
+                        hop(peer), (struct iovec){probe->packet, len});
 }
 
 /* Whether @len bytes with their IPv4 header are an answer to ours. */
@@ -157,7 +172,8 @@ static bool read_answer(const struct netprobe *probe, size_t len, struct in_addr
     return header.type == ICMP_ECHOREPLY && ntohs(header.un.echo.id) == probe->id &&
            memcmp(body.secret, probe->secret, sizeof(body.secret)) == 0 && body.peer != 0 &&
            body.peer <= UINT16_MAX && body.kind < NETPROBE_KINDS &&
-           from.s_addr == netname_peer_hop(body.peer).s_addr;
+           (from.s_addr == netname_peer_hop(body.peer).s_addr ||
+            from.s_addr == netname_old_hop(body.peer).s_addr);
 }
 
 bool netprobe_receive(struct netprobe *probe, struct netprobe_answer *ret)

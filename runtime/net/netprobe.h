@@ -41,9 +41,9 @@ void netprobe_close(struct netprobe *probe);
 int netprobe_fd(const struct netprobe *probe);
 
 /* Ask @peer with a packet of @size bytes, its IPv4 header among them; less than the least counts as
- * that. Fails at once when there is no way. */
-int netprobe_send(struct netprobe *probe, uint32_t peer, enum netprobe_kind kind, uint16_t number,
-                  size_t size);
+ * that. If it @is_old, its old hop is asked. Fails at once when there is no way. */
+int netprobe_send(struct netprobe *probe, uint32_t peer, bool is_old, enum netprobe_kind kind,
+                  uint16_t number, size_t size);
 
 /* Take an answer. False when there is none left. What is not an answer to ours is left out. */
 bool netprobe_receive(struct netprobe *probe, struct netprobe_answer *ret);

@@ -8,7 +8,6 @@
 
 #include <arpa/inet.h>
 #include <libmnl/libmnl.h>
-#include <linux/fib_rules.h>
 #include <linux/neighbour.h>
 #include <linux/rtnetlink.h>
 
@@ -388,70 +387,5 @@ int netroute_sync_tunnels(struct netlink *nl, const struct netdevs *devs, struct
     struct sync sync = {.nl = nl, .devs = devs, .size = sizeof(struct net_tunnel)};
     const struct ndmsg info = {.ndm_family = AF_BRIDGE};
     int rc = sync_read(&sync, on_tunnel, RTM_GETNEIGH, &info, sizeof(info), err);
-    return sync_end(&sync, rc, &diff, wanted, wanted_n, err);
-}
-
-static void on_rule(const struct nlmsghdr *msg, void *arg)
-{
-    struct sync *sync = arg;
-    if (!msg) {
-        sync->n = sync->before;
-        return;
-    }
-    const struct fib_rule_hdr *info = mnl_nlmsg_get_payload(msg);
-    if (msg->nlmsg_type != RTM_NEWRULE || mnl_nlmsg_get_payload_len(msg) < sizeof(*info))
-        return;
-    const struct nlattr *attrs[FRA_PROTOCOL + 1];
-    netlink_attributes(msg, sizeof(*info), attrs, FRA_PROTOCOL);
-    uint8_t protocol = 0;
-    netlink_bytes(attrs[FRA_PROTOCOL], &protocol, sizeof(protocol));
-    if (netlink_u32(attrs[FRA_PRIORITY]) != NETNAME_RULE_PRIORITY || protocol != NETNAME_PROTOCOL)
-        return;
-    struct net_rule rule = {.six = sync->family == AF_INET6, .mark = netlink_u32(attrs[FRA_TABLE])};
-    netlink_address(attrs[FRA_SRC], &rule.from);
-    sync_add(sync, &rule);
-}
-
-static void rule_request(struct sync *sync, uint16_t type, const struct net_rule *rule)
-{
-    const bool source = !netip_is_none(&rule->from);
-    const struct fib_rule_hdr info = {.family = rule->six ? AF_INET6 : AF_INET,
-                                      .src_len = !source     ? 0
-                                                 : rule->six ? 128
-                                                             : 32,
-                                      .action = FR_ACT_TO_TBL};
-    uint16_t flags = type == RTM_NEWRULE ? NLM_F_CREATE | NLM_F_EXCL : 0;
-    struct nlmsghdr *msg = netlink_request(sync->nl, type, flags, &info, sizeof(info),
-                                           "routing rule for mark %#x", rule->mark);
-    mnl_attr_put_u32(msg, FRA_PRIORITY, NETNAME_RULE_PRIORITY);
-    mnl_attr_put_u8(msg, FRA_PROTOCOL, NETNAME_PROTOCOL);
-    if (source)
-        netlink_put_address(msg, FRA_SRC, &rule->from);
-    else
-        mnl_attr_put_u32(msg, FRA_FWMARK, rule->mark);
-    mnl_attr_put_u32(msg, FRA_TABLE, rule->mark);
-}
-
-static void put_rule(void *ctx, const void *wanted, const void *present)
-{
-    (void)present;
-    rule_request(ctx, RTM_NEWRULE, wanted);
-}
-
-static void drop_rule(void *ctx, const void *present)
-{
-    rule_request(ctx, RTM_DELRULE, present);
-}
-
-int netroute_sync_rules(struct netlink *nl, struct net_rule *wanted, size_t wanted_n,
-                        struct err *err)
-{
-    static const struct netdiff diff = {.size = sizeof(struct net_rule),
-                                        .compare = netplan_compare_rules,
-                                        .put = put_rule,
-                                        .drop = drop_rule};
-    struct sync sync = {.nl = nl, .size = sizeof(struct net_rule)};
-    struct fib_rule_hdr info = {0};
-    int rc = sync_read_both(&sync, on_rule, RTM_GETRULE, &info, sizeof(info), err);
     return sync_end(&sync, rc, &diff, wanted, wanted_n, err);
 }

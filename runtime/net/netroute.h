@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * netroute - bring routes, neighbours, tunnel ends and rules of a namespace to what is wanted.
+ * netroute - bring routes, neighbours and tunnel ends of a namespace to what is wanted.
  *
- * Each function reads what the kernel has of ours (by route protocol, device or rule priority) and
+ * Each function reads what the kernel has of ours (by route protocol or device) and
  * asks for the difference only. The lists are sorted in place. Afterwards the requests have been
  * flushed; the first that failed is the error, the others were still done.
  */
@@ -42,9 +42,5 @@ void netroute_put_neighbor(struct netlink *nl, uint32_t index, const struct in6_
 /* Forwarding entries of the VXLAN device. */
 int netroute_sync_tunnels(struct netlink *nl, const struct netdevs *devs, struct net_tunnel *wanted,
                           size_t wanted_n, struct err *err);
-
-/* Rules that send marked packets to the table of their mark. */
-int netroute_sync_rules(struct netlink *nl, struct net_rule *wanted, size_t wanted_n,
-                        struct err *err);
 
 #endif

@@ -2,7 +2,6 @@
 #include "runtime/net/network.h"
 
 #include "base/base.h"
-#include "base/fs/file.h"
 #include "runtime/net/egress/egress_filter.h"
 #include "runtime/net/fastpath/fastpath.h"
 #include "runtime/net/fastpath/tc_hooks.h"
@@ -12,17 +11,18 @@
 #include "runtime/net/firewall/other_firewalls.h"
 #include "runtime/net/firewall/ruleset.h"
 #include "runtime/net/firewall/ruleset_egress.h"
+#include "runtime/net/forwarding.h"
 #include "runtime/net/listeners.h"
 #include "runtime/net/netdev.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netplan.h"
 #include "runtime/net/netport.h"
 #include "runtime/net/netroute.h"
+#include "runtime/net/netrule.h"
+#include "runtime/net/sysctl.h"
 #include "runtime/net/wireguard/wireguard.h"
 
 #include <arpa/inet.h>
-#include <dirent.h>
-#include <errno.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <sys/socket.h>
@@ -86,72 +86,18 @@ static int read_devs(struct netlink *nl, struct netdevs *devs, struct err *err)
     return netdevs_read(nl, devs, err);
 }
 
-/* The number in a file of /proc/sys/net, which shows the calling thread's namespace. */
-static int sysctl_read(const char *path, long *ret, struct err *err)
-{
-    cleanup_buf struct buf text = BUF_INIT;
-    int rc = file_read(path, 64, &text, err);
-    if (rc == 0)
-        *ret = strtol(text.len ? text.data : "0", NULL, 10);
-    return rc;
-}
-
-static int enable_forwarding(struct err *err)
-{
-    const char path[] = "/proc/sys/net/ipv4/ip_forward";
-    long value;
-    int rc = sysctl_read(path, &value, err);
-    if (rc == 0 && value == 0)
-        rc = file_write_kernel(path, "1", err);
-    return rc;
-}
-
 /* A client that has closed its half of a connection may wait for the answer. What is translated is
  * forgotten a minute later by default, and then the answer goes nowhere. */
 static int keep_half_closed(struct err *err)
 {
-    const char path[] = "/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_close_wait";
-    long seconds;
-    cleanup_free char *text = str_printf("%d", HALF_CLOSED_S);
-    struct err missing;
-    if (sysctl_read(path, &seconds, &missing) < 0 || seconds >= HALF_CLOSED_S)
-        return 0;
-    return file_write_kernel(path, text, err);
+    const char name[] = "netfilter/nf_conntrack_tcp_timeout_close_wait";
+    const long seconds = sysctl_get("%s", name);
+    return seconds < 0 || seconds >= HALF_CLOSED_S ? 0 : sysctl_set(name, HALF_CLOSED_S, err);
 }
 
 bool network_has_ipv6(void)
 {
     return access("/proc/sys/net/ipv6/conf", F_OK) == 0;
-}
-
-/* A machine that forwards takes no more advertisements of routers (RFC 4861, section 6.2.2), unless
- * told so for each link: it would lose its own way out. */
-static int keep_advertised_routes(struct err *err)
-{
-    DIR *dir = opendir("/proc/sys/net/ipv6/conf");
-    int rc = 0;
-    if (!dir)
-        return err_errno(err, errno, "read IPv6 settings");
-    for (const struct dirent *entry; rc == 0 && (entry = readdir(dir));) {
-        long value;
-        if (entry->d_name[0] == '.' || str_equal(entry->d_name, "all"))
-            continue;
-        cleanup_free char *path = str_printf("/proc/sys/net/ipv6/conf/%s/accept_ra", entry->d_name);
-        if (sysctl_read(path, &value, err) == 0 && value == 1) /* one may be gone by now */
-            rc = file_write_kernel(path, "2", err);
-    }
-    closedir(dir);
-    return rc;
-}
-
-static int enable_forwarding6(struct err *err)
-{
-    const char path[] = "/proc/sys/net/ipv6/conf/all/forwarding";
-    long value;
-    int rc = sysctl_read(path, &value, err);
-    if (rc == 0 && value == 0 && (rc = keep_advertised_routes(err)) == 0)
-        rc = file_write_kernel(path, "1", err);
-    return rc;
 }
 
 /* Find the link that has our address. */
@@ -217,6 +163,29 @@ static void delete_hops6(struct netlink *nl, const struct netaddresses *addresse
     }
 }
 
+static const struct netaddress *find_old_hop(const struct apply *apply, uint32_t node_id)
+{
+    const struct netdev *tunnel = netdevs_by_name(&apply->devs, NETNAME_TUNNEL);
+    const struct in6_addr hop = netip_from4(netname_old_hop(node_id & UINT16_MAX));
+    for (size_t i = 0; tunnel && i < apply->addresses.n; i++) {
+        const struct netaddress *a = &apply->addresses.list[i];
+        if (a->index == tunnel->index && netip_equal(&a->address, &hop))
+            return a;
+    }
+    return NULL;
+}
+
+static void sync_old_hop(struct apply *apply)
+{
+    const uint32_t node_id = apply->plan.state->node_id;
+    const struct in6_addr hop = netip_from4(netname_old_hop(node_id));
+    const struct netaddress *present = find_old_hop(apply, node_id);
+    if (apply->plan.old_hops)
+        ensure_address(apply, NETNAME_TUNNEL, &hop, RT_SCOPE_LINK);
+    else if (present)
+        netdev_delete_address(apply->route, present->index, present);
+}
+
 /* The gateway on the loopback device, and there our hop of IPv6; and on the tunnel device our hop,
  * without which the kernel takes no packet there from sources that it would reach by other links.
  * Their scopes keep them from being chosen as sources. */
@@ -229,6 +198,7 @@ static int ensure_addresses(struct apply *apply, struct err *err)
     const struct in6_addr hop = netip_from4(netname_peer_hop(apply->plan.state->node_id));
     ensure_address(apply, "lo", &gateway, RT_SCOPE_HOST);
     ensure_address(apply, NETNAME_TUNNEL, &hop, RT_SCOPE_LINK);
+    sync_old_hop(apply);
     if (lo)
         delete_hops6(apply->route, &apply->addresses, lo->index,
                      apply->plan.six ? &apply->plan.source6 : NULL);
@@ -259,11 +229,9 @@ static void name_holder(uint16_t port, struct err *err)
 
 static int ensure_tunnel(struct apply *apply, struct err *err)
 {
-    long strict = 0;
-    int rc = sysctl_read("/proc/sys/net/ipv4/conf/all/rp_filter", &strict, err);
-    if (rc == 0)
-        rc = netdev_ensure_tunnel(apply->route, &apply->devs, &apply->plan, apply->mtu, strict != 0,
-                                  err);
+    const bool strict = sysctl_get("ipv4/conf/all/rp_filter") > 0;
+    int rc =
+        netdev_ensure_tunnel(apply->route, &apply->devs, &apply->plan, apply->mtu, strict, err);
     /* The link is made even then, and stays down. */
     const struct netdev *tunnel = netdevs_by_name(&apply->devs, NETNAME_TUNNEL);
     if (rc < 0 && (!tunnel || !tunnel->up))
@@ -452,8 +420,6 @@ static void sync_routes(struct apply *apply)
     if (netroute_sync(apply->route, &apply->devs, plan->routes, plan->routes_n, &apply->lost,
                       &err) < 0)
         note(apply, &err);
-    if (netroute_sync_rules(apply->route, plan->rules, plan->rules_n, &err) < 0)
-        note(apply, &err);
 }
 
 static const struct net_neighbor *find_machine(const struct network_memory *memory, const char *dev,
@@ -510,6 +476,7 @@ static int begin(struct apply *apply, const struct network_state *state,
     if (rc < 0)
         return rc;
     *ret_link = find_link(apply, state, &link);
+    link.has_old_hop = find_old_hop(apply, state->node_id) != NULL;
     link.refuses = refuses_plain_routes(apply->memory);
     if (*ret_link && (rc = find_machines(apply, state, &link, err)) < 0)
         return rc;
@@ -520,13 +487,21 @@ static int begin(struct apply *apply, const struct network_state *state,
 static void run(struct apply *apply, const struct netdev *link)
 {
     struct err err;
+    const struct forwarding forwarding[2] = {forwarding_read(false, &apply->devs),
+                                             forwarding_read(true, &apply->devs)};
+    for (int six = 0; six < 2; six++)
+        apply->plan.is_router[six] = forwarding[six].is_shared || apply->plan.state->has_router;
+    apply->plan.is_router[1] |= !forwarding[1].is_on && !apply->plan.six; /* we leave it off */
     fastpath_suspend(apply->memory->fast, apply->route);
+    if (netrule_sync(apply->route, apply->plan.rules, apply->plan.rules_n, true, &err) < 0)
+        note(apply, &err);
     if (egress_filter_sync(apply->memory->egress, &apply->plan, &apply->addresses, &err) < 0)
         note(apply, &err);
     bool guarded = sync_rules(apply, &err) == 0;
     if (!guarded)
         note(apply, &err);
-    if (enable_forwarding(&err) < 0 || (apply->plan.six && enable_forwarding6(&err) < 0))
+    if (forwarding_enable(false, forwarding[0], &err) < 0 ||
+        (apply->plan.six && forwarding_enable(true, forwarding[1], &err) < 0))
         note(apply, &err);
     if (keep_half_closed(&err) < 0)
         note(apply, &err);
@@ -667,14 +642,17 @@ int network_clear(struct err *err)
     if (rc < 0)
         return rc;
     struct foreign foreign;
-    struct err problems[9] = {0};
+    struct err problems[10] = {0};
     tc_hooks_clear(route, false, &problems[8]);
-    netroute_sync_rules(route, NULL, 0, &problems[0]);
+    for (int six = 0; six < 2; six++)
+        forwarding_restore(six, forwarding_read(six, &devs), &problems[9]);
+    netrule_sync(route, NULL, 0, false, &problems[0]);
     netroute_sync(route, &devs, NULL, 0, NULL, &problems[1]);
     delete_ports(route, &devs, NULL, &problems[2]);
     clear_links(route, &devs, &problems[3]);
     nft_remove(filter, RULESET_TABLE, &problems[4]);
     nft_remove(filter, EGRESS_TABLE, &problems[4]);
+    nft_remove(filter, CLAIM_PROBE_TABLE, &problems[4]);
     if (other_firewalls_scan(filter, true, &foreign, &problems[5]) == 0)
         other_firewalls_close(&foreign, &problems[5]);
     iptables_legacy_close(&problems[6]);

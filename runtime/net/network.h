@@ -14,13 +14,8 @@
  * network_state: apply it as often as you like, what is already so is left alone, what is not in it
  * goes away, and what a stranger flushed comes back.
  *
- * Everything happens in the network namespace of the calling thread. Links, routes, rules and
- * tables carry our names (device "wherry0", veths "wv…", tables inet "wherry" and "wherry_egress",
- * route protocol 87, rule priority 8700, marks and tables 0x5748nnnn) and nothing else is touched
- * but ip_forward, which is turned on (where a network has IPv6 also forwarding of that; accept_ra
- * of 1 becomes 2, so that routers' advertisements count as before), how long the kernel remembers
- * half-closed connections, firewalls that would drop what is ours (other_firewalls.h), and a tc
- * filter on the node's link (tc_hooks.h).
+ * Everything happens in the network namespace of the calling thread. Nothing is changed there
+ * but what claims.h lists.
  *
  * A server at the gateway address (DNS) must bind to it: what answers from 0.0.0.0 would answer
  * with another source.
@@ -32,6 +27,7 @@
 
 #include "base/net/mac_address.h"
 #include "base/net/netip.h"
+#include "runtime/net/claims.h"
 
 #include <netinet/in.h>
 #include <stdbool.h>
@@ -49,12 +45,13 @@ enum {
     NETWORK_LINK_NAME = 16,      /* IFNAMSIZ */
     NETWORK_VXLAN_OVERHEAD = 50, /* outer Ethernet, IPv4, UDP and VXLAN headers */
     NETWORK_MTU6_MIN = 1280,     /* RFC 8200, section 5 */
+    NETWORK_HOPS_LEVEL = 12,     /* the feature level from which nodes have the new hops */
 };
 
-#define NETWORK_GATEWAY "169.254.1.1"
+#define NETWORK_GATEWAY CLAIM_GATEWAY
 /* Port 53 of the gateway is redirected to this one, which leaves port 53 to the machine's own DNS
  * server. */
-#define NETWORK_DNS_PORT 7453
+#define NETWORK_DNS_PORT CLAIM_DNS_PORT
 
 /* One address of a container in one network, of IPv4 or IPv6; each network is of one of them. */
 struct network_address {
@@ -160,6 +157,8 @@ struct network_state {
     /* Addresses in networks that stand for this machine, unless a container or service has them. */
     const struct in6_addr *gateways;
     size_t gateways_n;
+    bool has_old_nodes; /* a node may run a release that knows only the old hops (netname.h) */
+    bool has_router;    /* a container on the machine's own network may want it to forward */
 };
 
 /* Whether the kernel has IPv6. Where it has none no network of it may be in a state. */
@@ -207,7 +206,7 @@ const char *network_port_advice(const struct network_memory *memory);
 /* The same for the packets that come out of the WireGuard device. */
 const char *network_mesh_advice(const struct network_memory *memory);
 
-/* Take everything of ours out of this namespace again. The ip_forward setting stays. */
+/* Take everything of ours out of this namespace again. */
 int network_clear(struct err *err);
 
 /* Make a network namespace with its loopback up, bind-mounted at @path (made with its folder). Fine

@@ -57,7 +57,7 @@ static void send_ping(struct run *run, unsigned size)
 {
     uint16_t number = (uint16_t)run->next++;
     run->sent_us[number] = now_us();
-    netprobe_send(run->probe, run->options->peer,
+    netprobe_send(run->probe, run->options->peer, run->options->peer_is_old,
                   run->options->plain ? NETPROBE_PLAIN : NETPROBE_TUNNEL, number, size);
 }
 

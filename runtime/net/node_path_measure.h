@@ -25,6 +25,7 @@ enum {
 
 struct netcheck_options {
     uint32_t self, peer;     /* node ids */
+    bool peer_is_old;        /* as in netprobe_send() */
     bool plain;              /* test the direct route, not the tunnel */
     unsigned mtu;            /* the largest packet to try */
     int64_t bytes;           /* the most to send in the throughput test; 0 skips that test */

@@ -93,7 +93,7 @@ if [ -x /usr/sbin/dockerd ] && [ "$rounds" -gt 0 ]; then
 fi
 
 plain_is() { [ "$(w 1 network status --node n1 --json | jq -r '.[0].plain')" = "$1" ]; }
-filter() { ip netns exec "$LAB-lan" nft 'add table bridge cloud; add chain bridge cloud forward { type filter hook forward priority 0; }; add rule bridge cloud forward ip saddr { 169.254.0.0/16, 10.192.0.0/10 } drop'; }
+filter() { ip netns exec "$LAB-lan" nft 'add table bridge cloud; add chain bridge cloud forward { type filter hook forward priority 0; }; add rule bridge cloud forward ip saddr { 240.86.0.0/16, 10.192.0.0/10 } drop'; }
 unfilter() { ip netns exec "$LAB-lan" nft delete table bridge cloud; }
 
 # Until members' rules have let go of a task whose process was killed: in milliseconds, of the last.

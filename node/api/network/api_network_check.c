@@ -121,6 +121,7 @@ void api_network_check(struct api_call *c, const void *request)
     *job = (struct check_job){.call = c,
                               .options = {.self = (uint32_t)d->id,
                                           .peer = path->peer,
+                                          .peer_is_old = path->is_old,
                                           .plain = path->plain,
                                           .mtu = path->full,
                                           .bytes = r->quick ? 0 : NETWORK_CHECK_BYTES,

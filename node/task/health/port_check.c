@@ -32,8 +32,9 @@ static bool is_in_range(const struct spec *spec, int64_t port)
     return (below && (above || publishes(spec, port - 2))) || (above && publishes(spec, port + 2));
 }
 
-static bool may_forward(const struct container_options *options)
+bool port_check_may_forward(const struct spec *spec)
 {
+    const struct container_options *options = &spec->options;
     for (size_t i = 0; i < options->cap_add_n; i++)
         if (str_equal(options->cap_add[i], "NET_ADMIN") || str_equal(options->cap_add[i], "ALL"))
             return true;
@@ -53,7 +54,7 @@ struct port_check *port_check_new(const struct spec *spec, const int64_t *auth_p
                                   size_t auth_ports_n, const char *netns)
 {
     struct port_check ports = {0};
-    if (mode_is_job(spec->mode) || spec->options.network_host || may_forward(&spec->options))
+    if (mode_is_job(spec->mode) || spec->options.network_host || port_check_may_forward(spec))
         return NULL;
     for (size_t i = 0; i < spec->routes_n; i++)
         if (!*str_or_empty(spec->routes[i].redirect))

@@ -36,6 +36,9 @@ struct port_check {
 struct port_check *port_check_new(const struct spec *spec, const int64_t *auth_ports,
                                   size_t auth_ports_n, const char *netns);
 
+/* Return true if a task of @spec may have its own firewall rules and routes. Pure. */
+bool port_check_may_forward(const struct spec *spec);
+
 /* Free @ports, which may be NULL. */
 void port_check_free(struct port_check *ports);
 

@@ -63,6 +63,7 @@ struct netpath {
     bool plain; /* plain routes can be taken */
     bool ever_answered;
     bool is_down;      /* by the cluster's state; the owner sets it */
+    bool is_old;       /* it has only its old hop (netname.h); the owner sets it */
     bool silent;       /* see netpath_judge_silence() */
     int64_t since_ms;  /* that this is so; 0: from the start */
     uint16_t full;     /* what a packet may have in the tunnel by our own link */

@@ -14,6 +14,7 @@
 #include "node/network/mesh/mesh.h"
 #include "node/task/network/netpath.h"
 #include "runtime/net/network.h"
+#include "store/level.h"
 
 enum {
     ROUND_MS = NETPATH_ROUND_MS,
@@ -56,6 +57,7 @@ static void read_members(struct netpaths *paths)
     paths->read_index = store_index(paths->daemon->store);
     paths->has_tasks = store_count(paths->daemon->store, TABLE_TASK) > 0;
     store_list(paths->daemon->store, TABLE_NODE, BY_NONE, 0, &rows, &rows_n);
+    const bool has_old_nodes = store_level(paths->daemon->store) < NETWORK_HOPS_LEVEL;
     struct netpath *list = mem_alloc(rows_n, sizeof(*list));
     for (size_t i = 0; i < rows_n; i++) {
         if (rows[i].id == paths->daemon->id || rows[i].witness)
@@ -65,6 +67,7 @@ static void read_members(struct netpaths *paths)
             list[n] = *known;
         else
             netpath_init(&list[n], (uint32_t)rows[i].id);
+        list[n].is_old = has_old_nodes && rows[i].level < NETWORK_HOPS_LEVEL;
         list[n++].is_down = rows[i].status == NODE_DOWN;
     }
     record_free_list(&node_type, rows, rows_n);
@@ -101,10 +104,10 @@ static void ask(struct netpaths *paths, struct netpath *path, enum netprobe_kind
     unsigned copies = netpath_copies(path, kind);
     uint16_t number = netpath_sent(path, kind, clock_mono_ns());
     path->late = (unsigned)(bus_link(paths->daemon->bus, path->peer).slack_ms / ROUND_MS);
-    if (netprobe_send(paths->probe, path->peer, kind, number, size) < 0)
+    if (netprobe_send(paths->probe, path->peer, path->is_old, kind, number, size) < 0)
         netpath_not_sent(path, kind);
     while (path->ways[kind].waiting && --copies > 0)
-        netprobe_send(paths->probe, path->peer, kind, number, size);
+        netprobe_send(paths->probe, path->peer, path->is_old, kind, number, size);
 }
 
 static void step(void *self)

@@ -9,6 +9,7 @@
 #include "node/network/mesh/nat_traversal.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/restore_gate.h"
+#include "node/task/health/port_check.h"
 #include "node/task/network/netpath.h"
 #include "node/task/network/netpaths.h"
 #include "node/task/network/netstate_egress.h"
@@ -267,6 +268,7 @@ static void add_endpoints(struct netstate *net, const struct agent *agents)
     net->waiting = mem_alloc(n, sizeof(*net->waiting));
     for (const struct agent *a = agents; a; a = a->next) {
         struct network_endpoint *e = &net->endpoints[net->state.endpoints_n];
+        net->state.has_router |= a->spec.options.network_host && port_check_may_forward(&a->spec);
         if (!is_endpoint(a))
             continue;
         add_addresses(net, agents, a, false, e);
@@ -637,6 +639,7 @@ bool netstate_init(struct netstate *net, struct daemon *d, const struct netpaths
                                        .mesh_port = mesh_is_active(d->mesh) ? (uint16_t)d->port : 0,
                                        .vxlan_id = (uint32_t)cluster.vxlan_id}};
     check(netprefix_parse(cluster.pool, &net->state.pool)); /* checked when it was applied */
+    net->state.has_old_nodes = cluster.level < NETWORK_HOPS_LEVEL;
     record_release(&cluster_type, &cluster);
     store_list(d->store, TABLE_TASK, BY_NONE, 0, &tasks, &tasks_n);
     add_networks(net, d->store);

@@ -247,7 +247,7 @@ static void on_heard(void *arg)
 {
     const struct net_ear *ear = arg;
     struct netsync *n = ear->netsync;
-    if (!netwatch_read(ear->fd))
+    if (netwatch_read(ear->fd) != NETWATCH_REPAIR)
         return;
     n->disturbed = true; /* a job that runs may have looked already */
     wake_in(n, HEARD_MS);

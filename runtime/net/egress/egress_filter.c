@@ -112,9 +112,9 @@ static void take_plan(struct egress_filter *f, const struct netplan *plan,
     for (size_t i = 0; i < addresses->n; i++)
         LIST_ADD(p->local) =
             (struct network_prefix){addresses->list[i].address, addresses->list[i].length};
-    for (size_t i = 0; i < plan->ranges_n; i++) {
-        LIST_ADD(p->local) = plan->ranges[i];
-        LIST_ADD(f->ranges) = plan->ranges[i];
+    for (size_t i = 0; i < plan->networks_n; i++) {
+        LIST_ADD(p->local) = plan->networks[i];
+        LIST_ADD(f->ranges) = plan->networks[i];
     }
     for (size_t i = 0; i < plan->state->gateways_n; i++)
         LIST_ADD(f->gateways) = plan->state->gateways[i];

@@ -181,7 +181,10 @@ static bool is_untranslated(const struct prune *prune, uint32_t status,
     const struct in6_addr gateway = netip_from4(netname_gateway());
     if (netip_equal(&reply->source, &gateway))
         return reply->source_port == PORT_DNS;
-    if (status & IPS_DST_NAT || original->protocol != IPPROTO_UDP)
+    /* A backend may have gone together with its network. */
+    const bool orphaned = netprefix_contains(&prune->plan->state->pool, &reply->source) &&
+                          !netplan_is_ours(prune->plan, &reply->source);
+    if ((status & IPS_DST_NAT && !orphaned) || original->protocol != IPPROTO_UDP)
         return false;
     const struct network_publish *publish = netplan_find_publish(
         prune->plan, IPPROTO_UDP, &original->destination, original->destination_port);

@@ -26,11 +26,11 @@ static size_t families_n(const struct netplan *plan)
 }
 
 /* Only pings of members for our hop: they ask whether a way works. */
-static void is_probe(struct nftnl_rule *rule, const struct netplan *plan)
+static void is_probe(struct nftnl_rule *rule)
 {
     match_ipv4(rule);
-    match_address(rule, match_ip4.destination, NFT_CMP_EQ, netname_peer_hop(plan->state->node_id));
     match_protocol(rule, IPPROTO_ICMP);
+    match_destination(rule, &match_ip4, "hops", false);
 }
 
 /* Begin a rule for UDP to the tunnel's port. Each packet between nodes is one, so the longer chains
@@ -70,7 +70,7 @@ static void build_link_guard(struct nft_batch *b, const struct netplan *plan)
     match_source(rule, &match_ip4, match_ip4.ranges, false);
     end_for_strangers(b, rule);
     rule = link_rule(b, plan);
-    is_probe(rule, plan);
+    is_probe(rule);
     if (plan->link.refuses)
         rule_end_verdict(b, rule, NF_DROP);
     else
@@ -172,6 +172,11 @@ static void build_mark(struct nft_batch *b, const struct netplan *plan)
         nft_payload(rule, NFT_PAYLOAD_LL_HEADER, 6, NETNAME_MAC, NFT_REG_1);
         nft_map(rule, "marks", NFT_REG_1, NFT_REG_1);
         nft_set_ct_mark(rule, NFT_REG_1);
+        /* For the check of the reverse path: this node may have no route of its own to the client.
+         */
+        match_destination(rule, families[i], families[i]->ranges, false);
+        nft_ct(rule, NFT_CT_MARK, NFT_REG_1);
+        nft_set_mark(rule, NFT_REG_1);
         nft_rule_end(b, rule);
     }
 
@@ -343,7 +348,7 @@ static void build_plain(struct nft_batch *b, const struct netplan *plan)
     nft_rule_end(b, rule);
     rule = nft_rule(b, "mark");
     match_device(rule, NFT_META_IIFNAME, NFT_CMP_EQ, plan->link.dev);
-    is_probe(rule, plan);
+    is_probe(rule);
     nft_immediate(rule, NFT_REG_1, &mark, sizeof(mark));
     nft_set_ct_mark(rule, NFT_REG_1);
     nft_rule_end(b, rule);
@@ -455,7 +460,7 @@ static void build_input(struct nft_batch *b, const struct netplan *plan)
     rule_end_verdict(b, rule, NF_ACCEPT);
     rule = nft_rule(b, "input");
     match_from_tunnel(rule);
-    is_probe(rule, plan);
+    is_probe(rule);
     rule_end_verdict(b, rule, NF_ACCEPT);
     rule = nft_rule(b, "input");
     match_from_tunnel(rule);
@@ -530,26 +535,44 @@ static void build_isolation(struct nft_batch *b, const struct netplan *plan,
     rule_end_refuse(b, rule);
 }
 
-/* The outer packet would be routed by the mark too, and loop. */
-static void build_unmark(struct nft_batch *b)
+static void build_unmark(struct nft_batch *b, const char *towards)
 {
     const uint32_t zero = 0;
     struct nftnl_rule *rule = nft_rule(b, "forward");
-    match_to_tunnel(rule);
-    nft_meta(rule, NFT_META_MARK, NFT_REG_1);
-    match_mark(rule);
+    match_device(rule, NFT_META_OIFNAME, NFT_CMP_EQ, towards);
     nft_immediate(rule, NFT_REG_1, &zero, sizeof(zero));
     nft_set_mark(rule, NFT_REG_1);
     nft_rule_end(b, rule);
 }
 
+/* What remains is not ours. It would not be forwarded if we had not turned that on. */
+static void build_no_transit(struct nft_batch *b, const struct netplan *plan)
+{
+    /* With br_netfilter, frames that are only bridged come here too. */
+    struct nftnl_rule *rule = nft_rule(b, "forward");
+    match_device(rule, NFT_META_IIFKIND, NFT_CMP_EQ, "bridge");
+    match_device(rule, NFT_META_OIFKIND, NFT_CMP_EQ, "bridge");
+    rule_end_verdict(b, rule, NF_ACCEPT);
+    for (size_t i = 0; i < ARRAY_SIZE(families); i++) {
+        if (plan->is_router[i])
+            continue;
+        rule = nft_rule(b, "forward");
+        match_family(rule, families[i]);
+        match_device(rule, NFT_META_IIFNAME, NFT_CMP_NEQ, NETNAME_MESH);
+        rule_end_verdict(b, rule, NF_DROP);
+    }
+}
+
 static void build_forward(struct nft_batch *b, const struct netplan *plan)
 {
-    nft_base_chain(b, "forward", "filter", NF_INET_FORWARD, PRIORITY_FILTER);
-    build_unmark(b);
+    nft_base_chain(b, "forward", "filter", NF_INET_FORWARD, PRIORITY_BEHIND_FILTERS);
+    /* The outer packet inherits the mark. With ours it would loop, and with a VPN's it would be
+     * masqueraded or routed elsewhere. */
+    build_unmark(b, NETNAME_TUNNEL);
     struct nftnl_rule *rule = nft_rule(b, "forward");
     match_bits(rule, NFT_CT_STATE, STATE_ESTABLISHED | STATE_RELATED);
     rule_end_verdict(b, rule, NF_ACCEPT);
+    build_unmark(b, NETNAME_PORT_PREFIX "*"); /* masquerading would hide the client's address */
     build_invalid(b);
     for (size_t i = 0; i < families_n(plan); i++)
         build_isolation(b, plan, families[i]);
@@ -579,6 +602,7 @@ static void build_forward(struct nft_batch *b, const struct netplan *plan)
         match_destination(rule, families[i], families[i]->ranges, false);
         rule_end_verdict(b, rule, NF_DROP);
     }
+    build_no_transit(b, plan);
 }
 
 /* Who must not be seen as the source, of one family. */

@@ -16,8 +16,8 @@
  *     answer       the answer to a probe that came by a plain route takes one
  *     input        tunnel packets from members only; ports without a backend are refused at once;
  *                  containers reach DNS at the gateway address and this machine's own addresses
- *     forward      isolation; what is in the set "internals" goes nowhere else; the mark is cleared
- *                  towards the tunnel device
+ *     forward      isolation; what is in the set "internals" goes nowhere else; marks are cleared
+ *                  towards our devices, after other firewalls have set theirs
  *     snat         who must not be seen as the source: localhost, a container that reaches itself
  *                  or a foreign network by a published port, members, containers towards the
  *                  outside
@@ -28,6 +28,7 @@
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_RULESET_H
 #define WHERRY_RUNTIME_NET_FIREWALL_RULESET_H
 
+#include "runtime/net/claims.h"
 #include "runtime/net/firewall/nft.h"
 
 #include <stdbool.h>
@@ -38,7 +39,7 @@ struct err;
 struct netlink;
 struct netplan;
 
-#define RULESET_TABLE "wherry"
+#define RULESET_TABLE CLAIM_TABLE
 
 /* What was last put in place, and when: what nobody has touched since needs not be read again. */
 struct ruleset_memory {

@@ -30,12 +30,13 @@
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_RULESET_EGRESS_H
 #define WHERRY_RUNTIME_NET_FIREWALL_RULESET_EGRESS_H
 
+#include "runtime/net/claims.h"
 #include "runtime/net/egress/egress_dns_answers.h"
 
 struct nft_batch;
 struct nftnl_rule;
 
-#define EGRESS_TABLE    "wherry_egress"
+#define EGRESS_TABLE    CLAIM_EGRESS_TABLE
 #define EGRESS_BLOCKED4 "blocked"
 #define EGRESS_BLOCKED6 "blocked6"
 

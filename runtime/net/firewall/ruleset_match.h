@@ -32,6 +32,7 @@ enum {
     PRIORITY_DSTNAT = -100,
     PRIORITY_BEHIND_DSTNAT = -90,
     PRIORITY_FILTER = 0,
+    PRIORITY_BEHIND_FILTERS = 40,
     PRIORITY_SRCNAT = 100,
     /* Connection states as nftables sees them. */
     STATE_INVALID = 1,

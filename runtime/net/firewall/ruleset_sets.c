@@ -95,16 +95,17 @@ static struct in6_addr address_before(struct in6_addr address)
     return address;
 }
 
-/* The cluster's ranges without the gateways: to the rules, those are addresses of this machine. */
+/* The cluster's networks without the gateways: to the rules, those are addresses of this machine.
+ */
 static void build_ranges(struct nft_batch *b, const struct netplan *plan,
                          const struct match_family *family)
 {
     struct nft_set *set = nft_set(b, family->ranges, family->type, family->len);
     size_t len, next = 0;
     nft_set_intervals(set);
-    for (size_t i = 0; i < plan->ranges_n; i++) {
-        const struct in6_addr last = netprefix_last(&plan->ranges[i]);
-        struct in6_addr first = plan->ranges[i].address;
+    for (size_t i = 0; i < plan->networks_n; i++) {
+        const struct in6_addr last = netprefix_last(&plan->networks[i]);
+        struct in6_addr first = plan->networks[i].address;
         bool more = is_of(family, &first);
         for (; next < plan->gateways_n && netip_compare(&plan->gateways[next], &last) <= 0;
              next++) {
@@ -184,6 +185,19 @@ static void build_members(struct nft_batch *b, const struct netplan *plan)
     nft_set_end(b, marks);
 }
 
+/* The addresses at which other nodes ping this one. */
+static void build_hops(struct nft_batch *b, const struct netplan *plan)
+{
+    const struct in_addr hop = netname_peer_hop(plan->state->node_id);
+    const struct in_addr old = netname_old_hop(plan->state->node_id);
+    struct nft_set *set = nft_set(b, "hops", NFT_TYPE_IPV4, 4);
+    nft_set_loose(set);
+    nft_set_add(set, &hop, NULL, NULL);
+    if (plan->old_hops)
+        nft_set_add(set, &old, NULL, NULL);
+    nft_set_end(b, set);
+}
+
 /* The MACs that members have on our link. */
 static void build_machines(struct nft_batch *b, const struct netplan *plan)
 {
@@ -218,6 +232,7 @@ void ruleset_build_sets(struct nft_batch *b, const struct netplan *plan)
     if (plan->six)
         ruleset_build_chains(b, plan, &match_ip6);
     build_members(b, plan);
+    build_hops(b, plan);
     build_machines(b, plan);
     build_family(b, plan, &match_ip4);
     if (plan->six)

@@ -254,6 +254,25 @@ briefly L tcp ${address[a1]} 80 >/dev/null
 is "tunnel packets of a stranger" "$(received)" "$before"
 ip -n ${tag}L link del vx
 
+# --- the machine's own network stays as it was ---
+route_of() { in_host "$1" ip -o route get "$2" | grep -o 'dev [^ ]*'; }
+in_host A ip route add default via ${ip[L]}
+is "an unused part of the pool keeps its route" "$(route_of A 10.200.0.5)" "dev u0"
+is "link-local addresses keep their route" "$(route_of A 169.254.0.1) $(route_of A 169.254.0.0)" "dev u0 dev u0"
+in_host L ip addr add 10.200.0.5/32 dev lo
+in_host L ip route add ${ip[A]} dev u0 src 10.200.0.5
+is "a client in that part, to which the task's machine has no route" "$(from L tcp ${ip[A]} 8081)" "b1 10.200.0.5"
+in_host A ip route del default
+in_host L ip addr del 10.200.0.5/32 dev lo
+in_host A sysctl -qw net.ipv4.ip_forward=0 net.ipv4.conf.{all,u0}.send_redirects=0
+apply A >/dev/null
+in_host L ip route add ${ip[C]} via ${ip[A]}
+is "it does not become a router" "$(briefly L udp ${ip[C]} 7000)" timeout
+in_host A sysctl -qw net.ipv4.ip_forward=1
+apply A >/dev/null
+is "unless its owner turns forwarding on" "$(from L udp ${ip[C]} 7000)" "hostC ${ip[L]}"
+in_host L ip route del ${ip[C]}
+
 # --- level-triggered ---
 handles() { in_host "$1" nft -a list table inet wherry; }
 handles A >"$dir/first"

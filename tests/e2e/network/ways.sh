@@ -55,7 +55,7 @@ test_case "the table names them" plain_is_shown
 test_case "and so does the log" grep -q 'container traffic to n2 uses direct routes' "$LAB_RUN/1.log"
 
 # A cloud that drops what does not come from a machine's own address.
-switch 'ip saddr { 169.254.0.0/16, 10.192.0.0/10 } drop'
+switch 'ip saddr { 240.86.0.0/16, 10.192.0.0/10 } drop'
 test_case "where they are filtered the tunnel is taken" wait_for 20 "the tunnel" way_is .plain false
 test_case "and carries all" wait_for 20 "the routes" moved some
 test_case "it is up" way_is .up true
@@ -72,7 +72,7 @@ test_case "and when it is back" wait_for 20 "up" way_is .up true
 
 # Neither gets through.
 switch 'udp dport 4789 drop'
-switch 'ip saddr { 169.254.0.0/16, 10.192.0.0/10 } drop'
+switch 'ip saddr { 240.86.0.0/16, 10.192.0.0/10 } drop'
 apart() { w 3 status -q | grep -qE '^  n1, n2 +containers on one node cannot reach containers on the other'; }
 test_case "members whose containers are apart are named in the status" wait_for 40 "n1, n2" apart
 switch_heal

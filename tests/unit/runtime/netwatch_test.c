@@ -56,7 +56,7 @@ static void test_a_rule_taken_away_is_heard_of(void **state)
     own_rule(RTM_NEWRULE);
     assert_false(netwatch_read(watch));
     shell("ip rule del pref 8700");
-    assert_true(netwatch_read(watch));
+    assert_int_equal(netwatch_read(watch), NETWATCH_REPAIR);
     assert_false(netwatch_read(watch)); /* once */
 }
 
@@ -64,11 +64,11 @@ static void test_only_our_routes_count(void **state)
 {
     (void)state;
     shell("ip route add 10.192.0.1 dev lo proto 87 && ip route add 10.192.0.2 dev lo");
-    assert_false(netwatch_read(watch));
+    assert_int_equal(netwatch_read(watch), NETWATCH_ROUTES);
     shell("ip route del 10.192.0.2");
-    assert_false(netwatch_read(watch));
+    assert_int_equal(netwatch_read(watch), NETWATCH_ROUTES);
     shell("ip route flush proto 87");
-    assert_true(netwatch_read(watch));
+    assert_int_equal(netwatch_read(watch), NETWATCH_REPAIR);
 }
 
 static void test_a_link_that_was_down_is_heard_of(void **state)
@@ -77,7 +77,7 @@ static void test_a_link_that_was_down_is_heard_of(void **state)
     shell("ip link set lo down");
     netwatch_read(watch);
     shell("ip link set lo up");
-    assert_true(netwatch_read(watch));
+    assert_int_equal(netwatch_read(watch), NETWATCH_REPAIR);
 }
 
 static void test_other_rules_of_a_firewall_are_heard_of(void **state)
@@ -87,11 +87,23 @@ static void test_other_rules_of_a_firewall_are_heard_of(void **state)
     (void)state;
     assert_true(tables >= 0);
     shell("nft add table inet other");
-    assert_true(netwatch_read(tables));
+    assert_int_equal(netwatch_read(tables), NETWATCH_REPAIR);
     assert_false(netwatch_read(tables));
     shell("nft flush ruleset");
-    assert_true(netwatch_read(tables));
+    assert_int_equal(netwatch_read(tables), NETWATCH_REPAIR);
     close(tables);
+}
+
+static void test_rules_and_settings_of_others_are_reported(void **state)
+{
+    (void)state;
+    netwatch_read(watch);
+    shell("ip link add a type veth peer name b");
+    assert_int_equal(netwatch_read(watch), NETWATCH_NONE);
+    shell("ip rule add pref 5270 lookup 52");
+    assert_int_equal(netwatch_read(watch), NETWATCH_REPAIR);
+    shell("echo 0 >/proc/sys/net/ipv4/ip_forward; echo 1 >/proc/sys/net/ipv4/ip_forward");
+    assert_int_equal(netwatch_read(watch), NETWATCH_REPAIR);
 }
 
 static int begin(void **state)
@@ -115,6 +127,7 @@ int main(void)
         cmocka_unit_test(test_only_our_routes_count),
         cmocka_unit_test(test_a_link_that_was_down_is_heard_of),
         cmocka_unit_test(test_other_rules_of_a_firewall_are_heard_of),
+        cmocka_unit_test(test_rules_and_settings_of_others_are_reported),
     };
     return cmocka_run_group_tests(tests, begin, NULL);
 }

@@ -49,12 +49,17 @@ static struct network_endpoint endpoint(const char *id, const char *address)
     return e;
 }
 
-/* A machine with nothing on it. */
+/* A machine with two empty networks. */
 static struct network_state machine(void)
 {
     struct network_state state = {.node_id = 1, .vxlan_port = 4789, .vxlan_id = 7400};
     state.underlay = ip4("10.66.0.1");
     state.pool = net("10.192.0.0", 12);
+    static struct network_prefix networks[2];
+    networks[0] = net("10.192.16.0", 20);
+    networks[1] = net("10.192.32.0", 20);
+    state.networks = networks;
+    state.networks_n = 2;
     return state;
 }
 
@@ -274,7 +279,7 @@ static void plain_routes_lead_where_the_tunnel_would(void **state)
                                              {ip("10.192.16.5"), 4}};
     const struct net_neighbor machines[] = {
         {.dev = "u0", .address = ip("10.66.0.2"), .mac = {2, 0, 0, 0, 0, 2}}};
-    const struct net_link link = {"u0", net("10.66.0.0", 24), machines, 1, false};
+    const struct net_link link = {"u0", net("10.66.0.0", 24), machines, 1, false, false};
     struct network_state s = machine();
     s.endpoints = &here, s.endpoints_n = 1;
     s.peers = peers, s.peers_n = 3;
@@ -296,6 +301,32 @@ static void plain_routes_lead_where_the_tunnel_would(void **state)
     assert_non_null(netplan_peer_mac(&plan, &peers[0]));
     assert_null(netplan_peer_mac(&plan, &peers[1]));
     assert_null(netplan_peer_mac(&plan, &peers[2]));
+}
+
+static void old_hops_stay_while_something_may_use_them(void **state)
+{
+    (void)state;
+    const struct {
+        bool has_old_nodes, has_ipv4, had_old_hop, routed;
+        const char *source;
+    } rows[] = {
+        {true, true, false, true, "10.66.0.1"},     {false, true, true, false, "10.66.0.1"},
+        {true, false, true, true, "169.254.0.1"},   {false, false, true, true, "240.86.0.1"},
+        {false, false, false, false, "240.86.0.1"},
+    };
+    const struct network_peer peer = {.id = 2, .encrypted = true};
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct net_link link = {.has_old_hop = rows[i].had_old_hop};
+        struct network_state s = machine();
+        cleanup_netplan struct netplan plan = {0};
+        s.peers = &peer, s.peers_n = 1, s.mesh_port = 7400;
+        s.has_old_nodes = rows[i].has_old_nodes;
+        s.underlay.s_addr *= rows[i].has_ipv4;
+        assert_int_equal(netplan_init(&plan, &s, &link, NULL), 0);
+        assert_true(has(&plan, "240.86.0.2"));
+        assert_int_equal(has(&plan, "169.254.0.2"), rows[i].routed);
+        assert_int_equal(plan.source.s_addr, ip4(rows[i].source).s_addr);
+    }
 }
 
 static void a_gateway_is_local_unless_a_container_has_its_address(void **state)
@@ -434,8 +465,9 @@ static void the_table_is_a_function_of_the_plan(void **state)
     assert_int_equal(one.chains.len, two.chains.len);
     assert_memory_equal(one.chains.data, two.chains.data, one.chains.len);
     assert_string_equal(one.version, two.version);
-    /* endpoints, itself, zoned, one port with two and one without backends, the pool and its end */
-    assert_int_equal(one.elements_n, 3 * 1000 + 1 + 2 + 1 + 2);
+    /* endpoints, itself, zoned, one port with two and one without backends, two networks as pairs
+     * and as ranges with their ends, and the hop */
+    assert_int_equal(one.elements_n, 3 * 1000 + 1 + 2 + 1 + 2 * 3 + 1);
     netplan_release(&plan);
 
     s.publishes_n = 1;
@@ -465,6 +497,7 @@ int main(void)
         cmocka_unit_test(of_two_places_of_an_address_one_counts),
         cmocka_unit_test(encrypted_peers_need_no_address_and_get_no_plain_route),
         cmocka_unit_test(plain_routes_lead_where_the_tunnel_would),
+        cmocka_unit_test(old_hops_stay_while_something_may_use_them),
         cmocka_unit_test(a_gateway_is_local_unless_a_container_has_its_address),
         cmocka_unit_test(a_lone_machine_needs_no_tunnel),
         cmocka_unit_test(a_diff_makes_the_wanted),

@@ -42,7 +42,7 @@ plain_is() { w 1 network status --json | jq -e "length == 2 and all(.plain == $1
 # The switch drops plain routes, so the nodes take the tunnel.
 only_tunnel() {
     ip netns exec "$LAB-lan" nft 'add table bridge cloud; add chain bridge cloud forward { type filter hook forward priority 0; }
-        add rule bridge cloud forward ip saddr { 169.254.0.0/16, 10.192.0.0/10 } drop'
+        add rule bridge cloud forward ip saddr { 240.86.0.0/16, 10.192.0.0/10 } drop'
     wait_for 30 "the tunnel" plain_is false
 }
 

@@ -67,7 +67,7 @@ test_case "and exits with 0" await 30 all_is_well 1
 # This table lets the handshake through, but would drop what comes out of the device.
 in_host 3 nft "add table inet own; add chain inet own in { type filter hook input priority 0; policy drop; };
     add rule inet own in ct state established accept; add rule inet own in iifname { lo, wherry0, \"wv*\" } accept;
-    add rule inet own in ip saddr { $PREFIX.0/24, 169.254.0.0/16, 10.192.0.0/10 } th dport { 4789, 7400 } accept"
+    add rule inet own in ip saddr { $PREFIX.0/24, 240.86.0.0/16, 10.192.0.0/10 } th dport { 4789, 7400 } accept"
 test_case "status names the rule that a hand-written table lacks" await 30 has_text "insert rule inet own in iifname wherry1 accept" w 1 status
 open_port
 test_case "with a handshake, that pair still stays plain and works" \
