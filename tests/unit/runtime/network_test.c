@@ -214,8 +214,8 @@ static void of_two_places_of_an_address_one_counts(void **state)
     assert_string_equal(local.dev, plan.ports[0].name);
     assert_string_equal(remote.dev, NETNAME_TUNNEL);
     assert_true(is(remote.via, netip_from4(netname_peer_hop(2))));
-    /* the pool, the members' tables, their hops twice, addresses */
-    assert_int_equal(plan.routes_n, 1 + 2 + 4 + 2);
+    /* the networks, the range of hops, the members' tables, their hops twice, addresses */
+    assert_int_equal(plan.routes_n, 2 + 1 + 2 + 4 + 2);
     assert_true(has(&plan, "10.192.16.2"));
     assert_false(has(&plan, "10.192.16.3"));
 }
