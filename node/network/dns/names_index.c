@@ -162,14 +162,9 @@ static void add_range(struct names *names, const char *prefix, const struct netw
 static void read_networks(struct names *names)
 {
     struct network *rows;
-    struct cluster cluster;
     size_t n;
     store_list(names->store, TABLE_NETWORK, BY_NONE, 0, &rows, &n);
     names->networks = mem_alloc(2 * n + 1, sizeof(*names->networks));
-    if (store_get(names->store, TABLE_CLUSTER, 1, &cluster) == 0) {
-        add_range(names, cluster.pool, &(struct network){0}); /* what is not given out yet */
-        record_release(&cluster_type, &cluster);
-    }
     for (size_t i = 0; i < n; i++) {
         add_range(names, rows[i].prefix, &rows[i]);
         add_range(names, rows[i].prefix6, &rows[i]);

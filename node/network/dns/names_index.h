@@ -76,7 +76,7 @@ struct named_node {
 
 struct named_network {
     int64_t id;
-    char *name;                  /* in lower case; "": the cluster's pool */
+    char *name;                  /* in lower case */
     struct network_prefix range; /* one of IPv6 has a row of its own */
     bool internal;
 };

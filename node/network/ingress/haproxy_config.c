@@ -164,10 +164,9 @@ static bool needs_apr1(const struct routes *routes)
  * its own node, unless it is a proxy that passes on somebody else's request. */
 static void put_containers(const struct routes *routes, struct buf *out)
 {
-    for (size_t i = 0; i < routes->container_ranges_n; i++)
-        buf_printf(out, "    acl container src %s\n", routes->container_ranges[i]);
-    if (routes->container_ranges_n > 0)
+    if (routes->has_allow)
         buf_printf(out,
+                   "    acl container src,map_ip(containers.map) -m found\n"
                    "    http-request set-var(txn.node) dst if container%s"
                    " !{ req.fhdr(x-forwarded-for) -m found } !{ req.fhdr(x-real-ip) -m found }"
                    " !{ req.fhdr(forwarded) -m found }\n",

@@ -13,8 +13,9 @@ enum {
     PAYLOAD_MAX = 8192, /* bytes of a map in one command */
 };
 
-static const char *const map_names[HAPROXY_MAPS] = {
-    "relay.map", "turns.map", "routes.map", "hosts.map", "acme.map", "http.map", "https.map"};
+static const char *const map_names[HAPROXY_MAPS] = {"relay.map", "turns.map",     "routes.map",
+                                                    "hosts.map", "acme.map",      "http.map",
+                                                    "https.map", "containers.map"};
 
 /* One sync. */
 struct sync {
@@ -137,6 +138,11 @@ static void put_map(const struct sync *s, const struct haproxy_backends *backend
         put_relay_map(backends, map, out);
         return;
     }
+    if (map == HAPROXY_SUBNETS) {
+        for (size_t i = 0; i < s->routes->container_ranges_n; i++)
+            buf_printf(out, "%s 1\n", s->routes->container_ranges[i]);
+        return;
+    }
     if (map == HAPROXY_ACME)
         buf_puts(out, str_or_empty(s->challenges->data));
     const struct route *route;
@@ -188,6 +194,8 @@ static int sync_maps(const struct sync *s, const struct haproxy_backends *backen
     for (enum haproxy_map map = 0; map < HAPROXY_MAPS; map++) {
         cleanup_buf struct buf lines = BUF_INIT;
         char mark[HAPROXY_MARK];
+        if (map == HAPROXY_SUBNETS && !s->routes->has_allow)
+            continue; /* HAProxy has not loaded it */
         put_map(s, backends, map, &lines);
         haproxy_mark(lines.data, lines.len, mark);
         if (strcmp(mark, memory->maps[map]) == 0)

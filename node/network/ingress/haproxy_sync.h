@@ -27,6 +27,7 @@ enum haproxy_map {
     HAPROXY_ACME,      /* the answers to ACME HTTP-01 challenges */
     HAPROXY_HTTP,      /* http.map: the backend of a host that has only one route */
     HAPROXY_HTTPS,     /* https.map: the same for HTTPS */
+    HAPROXY_SUBNETS,   /* containers.map: the subnets of containers, for the rule "allow" */
     HAPROXY_MAPS
 };
 

@@ -317,15 +317,14 @@ static size_t settle_host(struct route *first, size_t left)
 static void find_container_ranges(struct routes *routes, struct daemon *d)
 {
     struct network *networks;
-    size_t n, i = 0;
-    while (i < routes->n && routes->items[i].spec->rules.allow_n == 0)
-        i++;
-    if (i == routes->n)
+    size_t n;
+    for (size_t i = 0; i < routes->n; i++)
+        routes->has_allow |= routes->items[i].spec->rules.allow_n > 0;
+    if (!routes->has_allow)
         return;
-    LIST_ADD(routes->container_ranges) = str_copy(routes->cluster.pool);
     store_list(d->store, TABLE_NETWORK, BY_NONE, 0, &networks, &n);
-    for (i = 0; i < n; i++)
-        if (networks[i].own_range && !networks[i].lan.on)
+    for (size_t i = 0; i < n; i++)
+        if (!networks[i].lan.on)
             LIST_ADD(routes->container_ranges) = str_copy(networks[i].prefix);
     record_free_list(&network_type, networks, n);
 }

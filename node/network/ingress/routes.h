@@ -72,7 +72,9 @@ struct routes {
     struct route *auth; /* the internal routes to auth services (forward_auth_routes.h) */
     size_t auth_n;
     struct cluster cluster;
-    /* The IPv4 subnets of containers. They are listed only if a route has the rule "allow". */
+    bool has_allow; /* a route has the rule "allow" */
+    /* With @has_allow, the IPv4 subnets of the networks that exist. The rest of the address pool
+     * may belong to clients. */
     char **container_ranges;
     size_t container_ranges_n;
     int64_t *lost; /* ids of the nodes that are unreachable or do not answer pings */

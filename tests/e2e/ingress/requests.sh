@@ -124,6 +124,16 @@ for n in 2 3; do
     test_case "allow refuses a task whose node it refuses, through n$n" says 403 from_task $n far.test
 done
 test_case "allow does not admit a proxy's clients as its node" says 403 from_task 3 lan.test --header "X-Forwarded-For: 203.0.113.1"
+in_host 2 ip address add 10.212.134.200/32 dev lo
+in_host 1 ip route add 10.212.134.200 via "$PREFIX.2"
+test_case "allow does not take a client in the unused part of the pool for a task" outputs 403 \
+    in_host 2 curl -s -o /dev/null -w '%{http_code}' --interface 10.212.134.200 -H "Host: lan.test" "http://$PREFIX.1/"
+in_host 1 ip route del 10.212.134.200
+in_host 2 ip address del 10.212.134.200/32 dev lo
+reloads=$(grep -c "HAProxy reloaded" "$LAB_RUN/3.log")
+w 1 deploy -f "$(compose late <<<'services: {client: {image: demo/busybox:1, init: true, command: sleep 9999, deploy: {placement: {constraints: [node.hostname == n3]}}}}')" >/dev/null
+test_case "allow admits a task of a new stack" soon shows "^v1 for=" w 1 exec late.client wget -qO- --header "Host: lan.test" "http://$PREFIX.3/"
+test_case "a new stack does not reload HAProxy" equal "$(grep -c "HAProxy reloaded" "$LAB_RUN/3.log")" "$reloads"
 test_case "a task sees the client of a POST" answers "for=$PREFIX.254$" 1 https://shop.test/ -d x
 test_case "the client of a POST does not learn the task's name" lacks '[Ww]herry-[Tt]ask' ask 1 https://shop.test/ -d x -i --fail
 test_case "a GET that crashes tasks leaves one of three" fails 2 shop.test /crash 0

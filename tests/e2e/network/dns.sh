@@ -94,7 +94,7 @@ ports() {
 }
 reverse() {
     [ "$(answer -x "$(answer web)")" = web.app. ] && [ "$(answer -x "$(answer web.3)")" = web.3.app. ] || return 1
-    dig_in app.rr -x 10.192.250.250 | grep -q NXDOMAIN
+    dig_in app.rr -x "$(answer web | cut -d. -f1-3).250" | grep -q NXDOMAIN
 }
 by_tcp() { [ "$(answer +tcp tasks.web | wc -l)" = 3 ]; }
 edns() { dig_in app.rr web +bufsize=4096 | grep -q 'EDNS: version: 0.*udp: 1232'; }
@@ -197,6 +197,8 @@ test_case "names of other stacks, in shared networks only" shared
 test_case "records of one's own" records
 upstream
 test_case "other names are asked for outside, and remembered" forwarded
+dig_in out.one -x 10.212.134.200 >/dev/null
+test_case "so are addresses in the unused part of the pool" grep -x 200.134.212.10.in-addr.arpa "$LAB_RUN/asked"
 test_case "but not from a network that leads nowhere else" shut_in
 kill "$upstream_pid" 2>/dev/null
 
