@@ -14,6 +14,7 @@
 #include "cluster/raft/syncs.h"
 #include "node/api/api.h"
 #include "node/api/cluster/docker_copies.h"
+#include "node/api/cluster/restarts.h"
 #include "node/backup/state/backup_schedule.h"
 #include "node/cluster/join/repair.h"
 #include "node/cluster/leader/leader.h"
@@ -249,6 +250,7 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
         diagnose_kernel("", d->name, reply);
         judge_mounts(d, reply);
         judge_standalone(d, reply);
+        restarts_diagnose(d, reply);
     }
     judge_dns(d, reply);
     judge_own_clock(d, reply);

@@ -6,6 +6,7 @@
 #include "base/os/process.h"
 #include "cluster/pki/seal.h"
 #include "runtime/common/cgroup.h"
+#include "runtime/common/stale_code.h"
 #include "runtime/common/tool_version.h"
 #include "runtime/net/listeners.h"
 #include "runtime/net/network.h"
@@ -135,6 +136,12 @@ static const char *find_program(void)
 bool haproxy_is_installed(void)
 {
     return find_program() != NULL;
+}
+
+bool haproxy_is_other_program(pid_t pid)
+{
+    const char *program = find_program();
+    return program && stale_code_differs(pid, program);
 }
 
 /* Not by getpwnam(3), which a static program does not have. */

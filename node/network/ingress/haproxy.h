@@ -29,6 +29,9 @@ bool haproxy_read(const struct runtime *rt, const char *name, struct buf *out);
 /* True if the machine has the haproxy binary. */
 bool haproxy_is_installed(void);
 
+/* Return true if a start would now run another file than the one that process @pid runs. */
+bool haproxy_is_other_program(pid_t pid);
+
 /* Read the user, CPUs, limits and IPv6 support that the configuration depends on. */
 struct haproxy_machine haproxy_machine(void);
 

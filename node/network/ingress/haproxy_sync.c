@@ -3,14 +3,18 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "base/time/clock.h"
 #include "node/network/ingress/forward_auth_routes.h"
 #include "node/network/ingress/haproxy_error_response.h"
 #include "node/network/ingress/haproxy_forward_auth.h"
 #include "node/network/ingress/haproxy_retry_relay.h"
+#include "runtime/common/stale_code.h"
 
 enum {
     SPARE_BACKENDS = 32,
     PAYLOAD_MAX = 8192, /* bytes of a map in one command */
+    REFUSED_PAUSE_MS = 2000,
+    REFUSED_PAUSE_FACTOR = 10, /* times what the attempt took, because it holds up all syncs */
 };
 
 static const char *const map_names[HAPROXY_MAPS] = {"relay.map", "turns.map",     "routes.map",
@@ -272,6 +276,29 @@ static int reload(const struct sync *s, pid_t old, struct haproxy_backends *back
     return 0;
 }
 
+bool haproxy_sync_is_stale(const struct haproxy_memory *memory)
+{
+    cleanup_free char *file = stale_code_find(memory->pid);
+    return file || (!memory->has_wrapper && haproxy_is_other_program(memory->pid));
+}
+
+/* A refusal does not fail the sync, because the old process serves all routes as it should. */
+static void replace_stale(const struct sync *s, struct haproxy_backends *backends,
+                          struct haproxy_memory *memory)
+{
+    const int64_t began_ms = clock_boot_ms();
+    struct err why;
+    if (reload(s, memory->pid, backends, &why) == 0) {
+        log_info("ingress", "HAProxy now runs its updated program and libraries");
+        return;
+    }
+    if (!str_equal(why.msg, memory->refusal.msg))
+        log_warn("ingress", "cannot switch to the updated HAProxy: %s", why.msg);
+    const int64_t now_ms = clock_boot_ms();
+    memory->refusal = why;
+    memory->retry_ms = now_ms + REFUSED_PAUSE_MS + REFUSED_PAUSE_FACTOR * (now_ms - began_ms);
+}
+
 static int sync_all(const struct sync *s, struct haproxy_memory *memory, struct err *err)
 {
     cleanup_backends struct haproxy_backends backends;
@@ -288,8 +315,13 @@ static int sync_all(const struct sync *s, struct haproxy_memory *memory, struct 
         memory->pid = 0;
         return rv;
     }
+    if (fits && memory->is_stale && memory->pid == pid)
+        replace_stale(s, &backends, memory);
+    memory->is_stale = false;
     if (memory->pid != backends.pid)
-        *memory = (struct haproxy_memory){.pid = backends.pid};
+        *memory = (struct haproxy_memory){.pid = backends.pid,
+                                          .has_wrapper = backends.pid != pid &&
+                                                         haproxy_is_other_program(backends.pid)};
     if (save_backends(s->rt, &backends, err) < 0)
         return err->code;
     if (haproxy_sync_servers(s->rt, &backends, s->routes, s->usage, err) < 0)

@@ -5,8 +5,8 @@
  * A reload cuts no connection, but leaves the old process behind until its last websocket closes.
  * So most changes go through the socket instead: tasks, weights, certificates, ACME challenges,
  * maintenance mode, redirects, removed routes, and new routes without rules, which take one of the
- * spare backends that each process starts with. Only new rules or settings, or running out of
- * spares, start a new process.
+ * spare backends that each process starts with. Only new rules or settings, running out of
+ * spares, or an update of HAProxy or its libraries start a new process.
  *
  * The file "backends" says which route each backend of the running process has. Blocks; one thread
  * at a time.
@@ -35,6 +35,10 @@ enum haproxy_map {
 struct haproxy_memory {
     pid_t pid;                             /* the HAProxy process that serves, or 0 */
     char maps[HAPROXY_MAPS][HAPROXY_MARK]; /* a digest of each map as that process has it */
+    bool has_wrapper;   /* the installed program is one that only starts HAProxy */
+    bool is_stale;      /* the caller sets this to have the next sync replace the process */
+    struct err refusal; /* why the process could not be replaced */
+    int64_t retry_ms;   /* when that may be tried again, by the boot clock */
 };
 
 struct haproxy_certificate {
@@ -63,6 +67,9 @@ struct haproxy_backends {
 int haproxy_sync(const struct runtime *rt, struct haproxy_memory *memory,
                  const struct routes *routes, const struct buf *challenges,
                  struct haproxy_usage *usage, struct err *err);
+
+/* Return true if the program or a library of the process in @memory has been replaced. */
+bool haproxy_sync_is_stale(const struct haproxy_memory *memory);
 
 /* Make HAProxy serve exactly the @n certificates in @wanted. If HAProxy refuses a certificate, the
  * host keeps its previous one. */

@@ -25,6 +25,7 @@ enum {
     GATHER_MS = 5,
     RESTART_MS = 100,
     RETRY_MS = 2000,
+    UPDATE_CHECK_MS = 60000,
 };
 
 struct ingress {
@@ -40,6 +41,10 @@ struct ingress {
     int64_t index;              /* of the state at the last sync */
     struct haproxy_usage usage; /* … and what it found */
     struct err problem;
+    struct controller *update_checker;
+    struct haproxy_memory checked; /* the job of @update_checker owns it while it runs */
+    pid_t stale_pid;               /* of the HAProxy that the last check found outdated; 0: none */
+    bool replacement_due;
 };
 
 struct ingress_job {
@@ -91,6 +96,50 @@ static void watch_process(struct ingress *ingress, pid_t pid)
         return;
     ingress->watched_pid = pid;
     controller_watch_fd(ingress->controller, ingress->pid_fd, on_ended, ingress);
+    ingress_check_for_update(ingress);
+}
+
+/* --- noticing an update of HAProxy ----------------------------------------------------------- */
+
+static void work_update_check(void *arg)
+{
+    struct ingress *ingress = arg;
+    ingress->checked.is_stale = haproxy_sync_is_stale(&ingress->checked);
+}
+
+static void done_update_check(void *arg)
+{
+    struct ingress *ingress = arg;
+    ingress->stale_pid = ingress->checked.is_stale ? ingress->checked.pid : 0;
+    ingress->replacement_due = ingress->stale_pid && clock_boot_ms() >= ingress->memory.retry_ms;
+    if (ingress->replacement_due && !controller_is_stopped(ingress->controller))
+        sync_within(ingress, GATHER_MS);
+}
+
+static void step_update_check(void *self)
+{
+    struct ingress *ingress = self;
+    if (!ingress_serves(ingress))
+        return;
+    ingress->checked = ingress->memory;
+    controller_job(ingress->update_checker, POOL_INGRESS, work_update_check, done_update_check,
+                   ingress);
+    controller_tick(ingress->update_checker, UPDATE_CHECK_MS);
+}
+
+static const struct controller_ops update_check_ops = {.flags = CONTROLLER_SERIAL,
+                                                       .step = step_update_check};
+
+void ingress_check_for_update(struct ingress *ingress)
+{
+    if (ingress_serves(ingress))
+        controller_wake(ingress->update_checker);
+}
+
+const char *ingress_update_problem(const struct ingress *ingress)
+{
+    const bool is_stale = ingress_serves(ingress) && ingress->stale_pid == ingress->memory.pid;
+    return is_stale ? ingress->memory.refusal.msg : "";
 }
 
 /* --- one sync -------------------------------------------------------------------------------- */
@@ -195,7 +244,8 @@ static void step(void *self)
         routes_init(&job->routes, d);
     if (ingress->sites_due)
         read_sites(ingress, job);
-    ingress->due = ingress->sites_due = false;
+    job->memory.is_stale = ingress->replacement_due && ingress->stale_pid == job->memory.pid;
+    ingress->due = ingress->sites_due = ingress->replacement_due = false;
     ingress->running = true;
     controller_job(ingress->controller, POOL_INGRESS, work, done, job);
 }
@@ -246,6 +296,7 @@ void ingress_start(struct daemon *d)
     cleanup_free char *folder = haproxy_path(d->runtime, "");
     *ingress = (struct ingress){.daemon = d, .in_use = file_exists(folder)};
     ingress->controller = controller_new(d, &ops, ingress);
+    ingress->update_checker = controller_new(d, &update_check_ops, ingress);
     d->task->ask_ingress = ingress_answer_drain;
     ingress_on_change(ingress, OF_SITES);
 }

@@ -39,4 +39,11 @@ bool ingress_serves(const struct ingress *ingress);
  * none. Borrowed. */
 const char *ingress_problem(const struct ingress *ingress);
 
+/* Have HAProxy replaced soon if its program or a library has been updated. This also happens when
+ * the daemon starts, and once a minute. */
+void ingress_check_for_update(struct ingress *ingress);
+
+/* Return why an outdated HAProxy could not be replaced and still serves, or "". It is borrowed. */
+const char *ingress_update_problem(const struct ingress *ingress);
+
 #endif

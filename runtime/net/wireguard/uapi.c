@@ -19,7 +19,7 @@ enum {
     LINES_MAX = 1 << 20,
 };
 
-int wg_uapi_connect(const char *path, struct err *err)
+int wg_uapi_connect(const char *path, int flags, struct err *err)
 {
     const struct timeval timeout = {.tv_sec = TIMEOUT_S};
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -28,7 +28,7 @@ int wg_uapi_connect(const char *path, struct err *err)
     if (file < 0)
         return err_errno(err, errno, "connect to wireguard-go");
     snprintf(address.sun_path, sizeof(address.sun_path), "/proc/self/fd/%d", file);
-    cleanup_close int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    cleanup_close int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | flags, 0);
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0 ||
         setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) < 0 ||
         connect(fd, (const struct sockaddr *)&address, sizeof(address)) < 0)

@@ -10,8 +10,9 @@
 
 #include "runtime/net/wireguard/device.h"
 
-/* Connect to the socket at @path. Returns the descriptor, or ERR_NOTFOUND if nobody listens. */
-int wg_uapi_connect(const char *path, struct err *err);
+/* Connect to the socket at @path. Returns the descriptor, or ERR_NOTFOUND if nobody listens.
+ * @flags is 0 or SOCK_NONBLOCK. */
+int wg_uapi_connect(const char *path, int flags, struct err *err);
 
 /* Read the device's settings and peers from the socket @fd into @device. The caller releases
  * @device, even after an error. */

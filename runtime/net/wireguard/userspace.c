@@ -62,11 +62,24 @@ static char *socket_dir(const char *run_dir)
     return str_printf("%s/wireguard", run_dir);
 }
 
-int wg_userspace_connect(const char *run_dir, struct err *err)
+static int connect_control(const char *run_dir, int flags, struct err *err)
 {
     cleanup_free char *dir = socket_dir(run_dir);
     cleanup_free char *path = str_printf("%s/" NETNAME_MESH ".sock", dir);
-    return wg_uapi_connect(path, err);
+    return wg_uapi_connect(path, flags, err);
+}
+
+int wg_userspace_connect(const char *run_dir, struct err *err)
+{
+    return connect_control(run_dir, 0, err);
+}
+
+pid_t wg_userspace_pid(const char *run_dir)
+{
+    cleanup_close int fd = connect_control(run_dir, SOCK_NONBLOCK, NULL);
+    struct ucred owner;
+    socklen_t len = sizeof(owner);
+    return fd >= 0 && getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &owner, &len) == 0 ? owner.pid : 0;
 }
 
 /* Mount namespace and rights belong to a thread. This one confines itself, passes that on to the
@@ -184,12 +197,8 @@ int wg_userspace_start(const char *run_dir, const char *cgroup_parent, struct er
 int wg_userspace_stop(const char *run_dir, struct err *err)
 {
     cleanup_free char *dir = socket_dir(run_dir);
-    cleanup_close int fd = wg_userspace_connect(run_dir, NULL);
-    cleanup_close int pid_fd = -1;
-    struct ucred owner;
-    socklen_t len = sizeof(owner);
-    if (fd >= 0 && getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &owner, &len) == 0)
-        pid_fd = (int)syscall(SYS_pidfd_open, owner.pid, 0);
+    const pid_t pid = wg_userspace_pid(run_dir);
+    cleanup_close int pid_fd = pid > 0 ? (int)syscall(SYS_pidfd_open, pid, 0) : -1;
     struct pollfd end = {.fd = pid_fd, .events = POLLIN};
     if (pid_fd >= 0 && syscall(SYS_pidfd_send_signal, pid_fd, SIGKILL, NULL, 0) == 0 &&
         TEMP_FAILURE_RETRY(poll(&end, 1, STOP_MS)) <= 0)

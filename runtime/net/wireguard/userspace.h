@@ -14,6 +14,7 @@
 #define WHERRY_RUNTIME_NET_WIREGUARD_USERSPACE_H
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 struct err;
 
@@ -26,6 +27,9 @@ bool wg_userspace_available(void);
 /* Connect to wireguard-go's control socket. Returns the descriptor, or ERR_NOTFOUND if wireguard-go
  * is not running. */
 int wg_userspace_connect(const char *run_dir, struct err *err);
+
+/* Return the pid of wireguard-go, or 0 if it is not running. This never waits for it. */
+pid_t wg_userspace_pid(const char *run_dir);
 
 /* Start wireguard-go, and wait until its device and socket exist. */
 int wg_userspace_start(const char *run_dir, const char *cgroup_parent, struct err *err);
