@@ -247,8 +247,7 @@ void api_site_inspect(struct api_call *c, const void *request)
     reply.origin = row.origin;
     reply.chain = steal(&row.chain);
     reply.state = reply.https ? sites_state(d, certificate) : NULL;
-    reply.well = row.origin != ORIGIN_STAND_IN && !row.problem && row.until_ms > daemon_now_ms(d) &&
-                 !sites_ca_has_expired(d, &row);
+    reply.well = row.origin != ORIGIN_STAND_IN && !row.problem && sites_is_valid_now(d, &row);
     reply.site_ca = steal(&issuer.site_ca);
     api_reply(c, &reply);
 }

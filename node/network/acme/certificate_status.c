@@ -6,6 +6,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "cluster/pki/authority.h"
+#include "node/cluster/member/clock_judge.h"
 #include "node/common/daemon.h"
 #include "node/monitor/status/diagnose.h"
 #include "node/network/acme/dns_provider.h"
@@ -19,7 +20,8 @@ enum {
     WARN_MS = 21 * 86400000, /* before a user's own certificate expires */
 };
 
-#define ROTATE_SITE_CA "run 'wherry ingress key --rotate'"
+#define ROTATE_SITE_CA      "run 'wherry ingress key --rotate'"
+#define IF_CLOCKS_ARE_RIGHT "check the nodes' clocks; if they are right, "
 
 static const int64_t site_ca_warn_ms = INT64_C(90) * 86400000;
 
@@ -35,9 +37,33 @@ static int64_t site_ca_until_ms(struct daemon *d)
     return until_s * 1000;
 }
 
-bool sites_ca_has_expired(struct daemon *d, const struct certificate *row)
+/* A clock in 1970 says nothing about certificates, and has a finding of its own. */
+static bool is_not_yet_valid(const struct certificate *row, int64_t now_ms)
+{
+    return now_ms >= CLOCK_EARLIEST_MS && row->origin != ORIGIN_STAND_IN &&
+           want_future_start_ms(row, now_ms) != 0;
+}
+
+/* Releases up to 0.11.0 dated the CA by their clock. */
+static bool site_ca_is_not_yet_valid(struct daemon *d)
+{
+    cleanup_of(issuer) struct issuer issuer = {0};
+    const int64_t now_ms = daemon_now_ms(d);
+    return now_ms >= CLOCK_EARLIEST_MS && store_get(d->store, TABLE_ISSUER, 1, &issuer) == 0 &&
+           site_cert_future_start_ms(issuer.site_ca, now_ms) != 0;
+}
+
+static bool sites_ca_has_expired(struct daemon *d, const struct certificate *row)
 {
     return row->origin == ORIGIN_CLUSTER && site_ca_until_ms(d) <= daemon_now_ms(d);
+}
+
+bool sites_is_valid_now(struct daemon *d, const struct certificate *row)
+{
+    const int64_t now_ms = daemon_now_ms(d);
+    return row->until_ms > now_ms && !is_not_yet_valid(row, now_ms) &&
+           !sites_ca_has_expired(d, row) &&
+           !(row->origin == ORIGIN_CLUSTER && site_ca_is_not_yet_valid(d));
 }
 
 static void diagnose_site_ca(struct daemon *d, struct health_reply *to)
@@ -45,6 +71,11 @@ static void diagnose_site_ca(struct daemon *d, struct health_reply *to)
     int64_t until_ms = site_ca_until_ms(d), now_ms = daemon_now_ms(d);
     bool expired = until_ms <= now_ms;
     char time[40];
+    if (site_ca_is_not_yet_valid(d))
+        diagnose_add(to, REASON_CERTIFICATE_PROBLEM, FINDING_BROKEN, "cluster", "",
+                     IF_CLOCKS_ARE_RIGHT ROTATE_SITE_CA
+                     ", and have clients trust the new 'wherry ingress ca'",
+                     "the site CA is not valid yet: clients refuse the sites that it signs");
     if (until_ms - site_ca_warn_ms > now_ms)
         return;
     clock_format(until_ms, time, sizeof(time));
@@ -58,9 +89,12 @@ static void diagnose_site_ca(struct daemon *d, struct health_reply *to)
 static void put_state(const struct certificate *row, int64_t now_ms, struct buf *out)
 {
     char time[40];
-    clock_format(row->until_ms, time, sizeof(time));
+    const bool early = is_not_yet_valid(row, now_ms);
+    clock_format(early ? want_future_start_ms(row, now_ms) : row->until_ms, time, sizeof(time));
     if (row->origin == ORIGIN_STAND_IN)
         buf_puts(out, row->problem ? "missing" : "being ordered");
+    else if (early)
+        buf_printf(out, "not valid before %.10s", time);
     else
         buf_printf(out, "%s %.10s%s", row->until_ms > now_ms ? "until" : "expired on", time,
                    row->problem ? ", not renewed" : "");
@@ -75,6 +109,8 @@ char *sites_state(struct daemon *d, const char *host)
     store_find(d->store, TABLE_CERTIFICATE, host, &row);
     if (sites_ca_has_expired(d, &row))
         buf_puts(&out, "the site CA has expired: " ROTATE_SITE_CA);
+    else if (row.origin == ORIGIN_CLUSTER && site_ca_is_not_yet_valid(d))
+        buf_puts(&out, "the site CA is not valid yet: see 'wherry status'");
     else
         put_state(&row, daemon_now_ms(d), &out);
     return buf_take(&out);
@@ -88,7 +124,7 @@ static const char *level_of_row(const struct certificate *row, int64_t now_ms)
     int64_t warn_ms = row->origin == ORIGIN_SECRET ? WARN_MS : (row->until_ms - row->got_ms) / 12;
     if (row->origin == ORIGIN_STAND_IN)
         return row->problem ? FINDING_BROKEN : FINDING_NOTE;
-    if (left_ms <= 0)
+    if (left_ms <= 0 || is_not_yet_valid(row, now_ms))
         return FINDING_BROKEN;
     return row->problem || left_ms < MIN(warn_ms, WARN_MS) ? FINDING_WARNING : NULL;
 }
@@ -98,8 +134,13 @@ static char *advice_for(const struct want *want, const struct certificate *row, 
     const char *quote = want->host[0] == '*' ? "\"" : "";
     char time[40];
     clock_format(row->retry_ms, time, sizeof(time));
+    const bool early = is_not_yet_valid(row, now_ms);
     if (want->origin == ORIGIN_SECRET)
-        return str_copy("put a new certificate in its secret and deploy again");
+        return str_printf("%sput a new certificate in its secret and deploy again",
+                          early ? IF_CLOCKS_ARE_RIGHT : "");
+    if (early)
+        return str_printf(IF_CLOCKS_ARE_RIGHT "run 'wherry ingress renew %s%s%s'", quote,
+                          want->host, quote);
     if (row->retry_ms > now_ms)
         return str_printf("next retry at %.5s UTC; run 'wherry ingress renew %s%s%s' to retry now",
                           time + strlen("2026-01-02T"), quote, want->host, quote);
@@ -135,9 +176,9 @@ void sites_diagnose(struct daemon *d, const struct caller *caller, struct health
         size_t at = to->findings_n;
         diagnose_add(to, REASON_CERTIFICATE_PROBLEM, level, "certificate", want->host, advice,
                      "its certificate %s%s",
-                     row.origin == ORIGIN_STAND_IN ? "is "
-                     : row.until_ms > now_ms       ? "is valid "
-                                                   : "",
+                     row.origin == ORIGIN_STAND_IN || is_not_yet_valid(&row, now_ms) ? "is "
+                     : row.until_ms > now_ms                                         ? "is valid "
+                                                                                     : "",
                      state.data);
         if (at < to->findings_n)
             to->findings[at].stack = str_copy(want->stack);

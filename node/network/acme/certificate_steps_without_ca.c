@@ -6,6 +6,7 @@
 #include "base/net/hostport.h"
 #include "cluster/pki/identity.h"
 #include "node/common/daemon.h"
+#include "node/network/acme/renewal_times.h"
 #include "node/network/acme/site_certificates.h"
 
 enum {
@@ -23,6 +24,7 @@ void cert_work_prepare(struct daemon *d, const char *host, struct order *order)
     str_fill(order->cluster, sizeof(order->cluster), identity_cluster(d->identity));
     order->runtime = d->runtime;
     order->boot_ms = daemon_now_ms(d) - clock_boot_ms();
+    order->row.retry_ms = renewal_wait_end_ms(order->row.retry_ms, daemon_now_ms(d));
     store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n && members->n < LOOKUP_MAX; i++) {
         char address[HOSTPORT_HOST_MAX];

@@ -5,8 +5,10 @@
 #include "base/digest.h"
 #include "base/text/base64.h"
 #include "cluster/pki/cert.h"
+#include "node/cluster/member/clock_judge.h"
 
 #include <openssl/x509v3.h>
+#include <sys/param.h>
 
 enum {
     DAY_S = 86400,
@@ -37,11 +39,13 @@ static char *certify(EVP_PKEY *key, const char *name, const char *const *extensi
     X509 *cert = X509_new();
     X509V3_CTX ctx;
     time_t now = (time_t)(now_ms / 1000);
+    /* Clients keep the CA, so it must stay usable if this clock turns out to be ahead. */
+    time_t start = ca ? now : (time_t)(MIN(now_ms, CLOCK_EARLIEST_MS) / 1000);
     uint64_t serial;
     random_bytes(&serial, sizeof(serial));
     check(cert && X509_set_version(cert, X509_VERSION_3) && X509_set_pubkey(cert, key) &&
           ASN1_INTEGER_set_uint64(X509_get_serialNumber(cert), serial | 1) &&
-          X509_time_adj_ex(X509_getm_notBefore(cert), -1, 0, &now) &&
+          X509_time_adj_ex(X509_getm_notBefore(cert), -1, 0, &start) &&
           X509_time_adj_ex(X509_getm_notAfter(cert), ca ? SITE_DAYS : CA_DAYS, 0, &now));
     add_name(X509_get_subject_name(cert), "O", "Wherry");
     add_name(X509_get_subject_name(cert), "CN", name);

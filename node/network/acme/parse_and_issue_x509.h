@@ -32,6 +32,10 @@ void site_cert_release(struct site_cert *cert);
 int site_cert_read(const char *pem, const char *host, int64_t now_ms, struct site_cert *ret,
                    struct err *err);
 
+/* Return the time at which the first certificate of @chain becomes valid, if that is further after
+ * @now_ms than clocks usually differ. Otherwise, or if @chain cannot be read, return 0. */
+int64_t site_cert_future_start_ms(const char *chain, int64_t now_ms);
+
 /* Return true if, one day after @now_ms, this machine's root certificates will trust the chain @old
  * but not the chain @fresh. Reads the root certificates from disk. */
 bool site_cert_loses_trust(const char *old, const char *fresh, int64_t now_ms);

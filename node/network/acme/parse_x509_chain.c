@@ -197,3 +197,14 @@ bool site_cert_loses_trust(const char *old, const char *fresh, int64_t now_ms)
     ERR_clear_error();
     return loses;
 }
+
+int64_t site_cert_future_start_ms(const char *chain, int64_t now_ms)
+{
+    X509 *cert;
+    int64_t from_s, until_s;
+    if (cert_from_pem(str_or_empty(chain), &cert, NULL) < 0)
+        return 0;
+    cert_dates(cert, &from_s, &until_s);
+    X509_free(cert);
+    return from_s * 1000 > now_ms + SKEW_MS ? from_s * 1000 : 0;
+}

@@ -211,7 +211,8 @@ static void tend(struct issuing *s, const struct want *want, const struct certif
         site->misses = site->pause_ms = 0;
     }
     enum chore chore = want_chore(want, row, generation, now_ms, &next_ms);
-    int64_t start_ms = chore == CHORE_ASK ? site->ask_ms : site->pause_ms;
+    int64_t start_ms =
+        renewal_wait_end_ms(chore == CHORE_ASK ? site->ask_ms : site->pause_ms, now_ms);
     if (next_ms > now_ms)
         look_again_at(s, next_ms);
     if (chore != CHORE_NONE && start_ms > now_ms)

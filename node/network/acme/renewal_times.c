@@ -75,3 +75,8 @@ int64_t renewal_retry_after_ms(const char *header, int64_t now_ms)
                           : strtoll(header, NULL, 10);
     return MAX(0, MIN(seconds, RETRY_AFTER_MAX_S)) * 1000;
 }
+
+int64_t renewal_wait_end_ms(int64_t until_ms, int64_t now_ms)
+{
+    return until_ms > now_ms + RETRY_AFTER_MAX_S * INT64_C(1000) + HOUR_MS ? 0 : until_ms;
+}

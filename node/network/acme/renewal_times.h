@@ -30,4 +30,8 @@ int64_t renewal_pause_ms(int64_t misses);
  * @header is NULL or invalid. */
 int64_t renewal_retry_after_ms(const char *header, int64_t now_ms);
 
+/* Return @until_ms, which is the end of one of these waits. Return 0 if it is further from @now_ms
+ * than any of them lasts, because then it comes from a clock that was ahead. */
+int64_t renewal_wait_end_ms(int64_t until_ms, int64_t now_ms);
+
 #endif

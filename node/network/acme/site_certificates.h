@@ -65,9 +65,9 @@ const char *sites_zone_problem(const struct daemon *d);
  * missing. The caller frees it. */
 char *sites_state(struct daemon *d, const char *host);
 
-/* Return true if @row was signed by the site CA and the site CA has expired, so that no client
- * accepts the certificate. */
-bool sites_ca_has_expired(struct daemon *d, const struct certificate *row);
+/* Return true if the dates of @row include the present, and so do those of the site CA if that has
+ * signed it. */
+bool sites_is_valid_now(struct daemon *d, const struct certificate *row);
 
 /* Add a finding to @to for each certificate that needs attention and that @caller may see. */
 void sites_diagnose(struct daemon *d, const struct caller *caller, struct health_reply *to);

@@ -3,7 +3,15 @@
 
 #include "base/base.h"
 #include "node/network/acme/acme.h"
+#include "node/network/acme/parse_and_issue_x509.h"
+#include "node/network/acme/renewal_times.h"
 #include "store/network/route.h"
+
+enum {
+    /* The orders for a certificate that is not valid yet. If it is our clock that is behind, the
+     * new one is no better, and Let's Encrypt issues only five a week. */
+    EARLY_ORDERS_MAX = 2,
+};
 
 /* Reserved by RFC 2606, 6762 and 8375, or in private use and never delegated. */
 static bool is_private(const char *host)
@@ -139,6 +147,12 @@ const struct want *wanted_certs_find(const struct wants *wants, const char *host
     return bsearch(&key, wants->list, wants->list_n, sizeof(key), by_host);
 }
 
+int64_t want_future_start_ms(const struct certificate *row, int64_t now_ms)
+{
+    /* It was valid when we got it, so it is parsed only after a clock has gone back. */
+    return row->got_ms > now_ms ? site_cert_future_start_ms(row->chain, now_ms) : 0;
+}
+
 enum chore want_chore(const struct want *want, const struct certificate *row, int64_t generation,
                       int64_t now_ms, int64_t *ret_next_ms)
 {
@@ -153,8 +167,12 @@ enum chore want_chore(const struct want *want, const struct certificate *row, in
         return ordering ? CHORE_SETTLE : CHORE_NONE;
     }
     bool due = old_key || (row->origin != ORIGIN_SECRET && row->renew_ms <= now_ms);
+    const bool early = row->origin != ORIGIN_SECRET && want_future_start_ms(row, now_ms) != 0;
+    due |= early && (row->origin != ORIGIN_ACME || row->failures < EARLY_ORDERS_MAX);
     if (!due && str_equal(row->source, want->source)) {
         *ret_next_ms = row->origin == ORIGIN_SECRET ? 0 : row->renew_ms;
+        if (early) /* settling would forget the failures */
+            return CHORE_NONE;
         if (ordering || row->problem)
             return CHORE_SETTLE;
         return row->origin == ORIGIN_ACME ? CHORE_ASK : CHORE_NONE;
@@ -165,6 +183,6 @@ enum chore want_chore(const struct want *want, const struct certificate *row, in
         return CHORE_COPY;
     if (due && (row->origin == ORIGIN_STAND_IN || row->origin == ORIGIN_CLUSTER))
         return CHORE_STAND_IN;
-    *ret_next_ms = row->retry_ms;
-    return row->retry_ms > now_ms ? CHORE_NONE : CHORE_ORDER;
+    *ret_next_ms = renewal_wait_end_ms(row->retry_ms, now_ms);
+    return *ret_next_ms > now_ms ? CHORE_NONE : CHORE_ORDER;
 }

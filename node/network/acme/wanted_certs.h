@@ -55,6 +55,9 @@ int want_check_shared(const struct acme_settings *settings, const struct route_s
  * frees it. */
 char *want_secret_source(const struct content *secret);
 
+/* Return the time at which the certificate in @row becomes valid, or 0 if it has by @now_ms. */
+int64_t want_future_start_ms(const struct certificate *row, int64_t now_ms);
+
 enum chore {
     CHORE_NONE,
     /* have the site CA sign a temporary certificate, until the real one is issued */

@@ -68,4 +68,13 @@ test_case "a second jump renews the node certificate again" wait_for 20 "a renew
 test_case "status reports the expired site CA" wait_for 20 "the finding" finds site_ca_expiring
 w 1 ingress key --rotate >/dev/null
 test_case "rotating the site key replaces the site CA" wait_for 20 "no finding" not finds site_ca_expiring
+
+client_accepts() {
+    w 1 ingress ca >"$LAB_RUN/ca.pem" &&
+        in_host 1 curl -sS -m 10 --noproxy '*' --cacert "$LAB_RUN/ca.pem" --connect-to "::$PREFIX.1:" https://web.test/
+}
+test_case "a client refuses the certificate from the future" soon says 'not yet valid' client_accepts
+set_clock +0 1 2 3
+test_case "it is replaced when the clocks are put right, and the CA stays usable" soon client_accepts
+test_case "status has no complaint about it" soon blamed 1 certificate_problem ""
 finish

@@ -163,6 +163,45 @@ static void chores_follow_from_route_and_row(void **state)
     assert_int_equal(next, 20);
 }
 
+static void dates_from_the_future_are_not_waited_for(void **state)
+{
+    const int64_t today_ms = INT64_C(1800000000000), ahead_ms = today_ms + INT64_C(365) * 86400000;
+    cleanup_free char *ca_key = site_cert_new_key();
+    cleanup_free char *ca = site_cert_new_ca(ca_key, ahead_ms);
+    cleanup_site_cert struct site_cert early = {0}, valid = {0};
+    int64_t next;
+    (void)state;
+    assert_int_equal(site_cert_future_start_ms(ca, today_ms), 0);
+    assert_int_equal(site_cert_issue(ca, ca_key, "a.test", ahead_ms, &early, NULL), 0);
+    assert_int_equal(site_cert_issue(ca, ca_key, "a.test", today_ms, &valid, NULL), 0);
+    const struct {
+        enum certificate_origin origin;
+        enum chore chore;
+        char *chain;
+        int64_t failures, retry_ms;
+    } cases[] = {
+        {ORIGIN_CLUSTER, CHORE_SIGN, early.chain, 0, 0},
+        {ORIGIN_SECRET, CHORE_NONE, early.chain, 0, 0},
+        {ORIGIN_ACME, CHORE_ASK, valid.chain, 0, 0},
+        {ORIGIN_ACME, CHORE_ORDER, early.chain, 0, 0},
+        {ORIGIN_ACME, CHORE_NONE, early.chain, 1, today_ms + 60000},
+        {ORIGIN_ACME, CHORE_ORDER, early.chain, 1, ahead_ms},
+        {ORIGIN_ACME, CHORE_NONE, early.chain, 2, 0},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        const struct want want = {.origin = cases[i].origin, .source = "ca"};
+        const struct certificate row = {.origin = want.origin,
+                                        .source = "ca",
+                                        .chain = cases[i].chain,
+                                        .got_ms = ahead_ms,
+                                        .renew_ms = ahead_ms,
+                                        .problem = cases[i].failures ? "refused" : NULL,
+                                        .failures = cases[i].failures,
+                                        .retry_ms = cases[i].retry_ms};
+        assert_int_equal(want_chore(&want, &row, 0, today_ms, &next), cases[i].chore);
+    }
+}
+
 static void private_names_never_go_to_the_public_ca(void **state)
 {
     struct acme_settings settings = {0};
@@ -379,6 +418,7 @@ int main(void)
         cmocka_unit_test(renewal_follows_the_ca_within_reason),
         cmocka_unit_test(failures_stay_below_five_an_hour),
         cmocka_unit_test(chores_follow_from_route_and_row),
+        cmocka_unit_test(dates_from_the_future_are_not_waited_for),
         cmocka_unit_test(private_names_never_go_to_the_public_ca),
         cmocka_unit_test(settings_are_checked),
         cmocka_unit_test(a_dns_provider_is_checked_with_its_credentials),
