@@ -33,6 +33,7 @@
 #include "node/cluster/join/leave.h"
 #include "node/cluster/join/repair.h"
 #include "node/cluster/member/clocks.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/farewell.h"
 #include "node/cluster/member/handover.h"
 #include "node/cluster/member/heartbeat.h"
@@ -129,7 +130,8 @@ static void on_leader(void *arg, int64_t leader_id, bool ready)
 
 static int64_t on_raft_stamp(void *arg)
 {
-    return daemon_now_ms(arg);
+    struct daemon *d = arg;
+    return d->member->clocks ? clocks_batch_ms(d->member->clocks) : daemon_now_ms(d);
 }
 
 static void on_raft_fatal(void *arg, const struct err *err)

@@ -28,6 +28,11 @@ enum {
 
 /* --- what handlers use --------------------------------------------------------------------- */
 
+int64_t apply_clock_ms(const struct apply *apply)
+{
+    return apply->now_ms - apply->ahead_ms;
+}
+
 int64_t apply_next_id(struct apply *apply)
 {
     return ++apply->store->meta.last_id;
@@ -106,6 +111,7 @@ void apply_event_as(struct apply *apply, enum event_severity severity, const cha
 /* A batch that is being applied. */
 struct pass {
     struct store *store;
+    int64_t ahead_ms; /* as in struct apply */
     bool savepoints;
     bool spoiled;     /* without them a change was refused after it wrote */
     uint64_t changed; /* the tables */
@@ -147,6 +153,7 @@ static void apply_new(struct pass *pass, const struct change *change,
     struct apply apply = {.store = store,
                           .index = store->meta.index,
                           .now_ms = store->meta.time_ms,
+                          .ahead_ms = pass->ahead_ms,
                           .author = change->author};
     struct store_meta before = store->meta;
     int written = sqlite3_total_changes(store->sql.db);
@@ -237,6 +244,18 @@ static int check_begin(struct store *store, const struct change *changes, size_t
     return 0;
 }
 
+static int64_t state_ahead_ms(struct store *store, int64_t clock_ms)
+{
+    enum {
+        CLOCK_WAITS_LEVEL = 12,
+        CLOCKS_DIFFER_MS = 30000,
+    };
+    const bool is_ahead = clock_ms > 0 && store->meta.time_ms - clock_ms > CLOCKS_DIFFER_MS;
+    return is_ahead && has_cluster(store) && store_level(store) >= CLOCK_WAITS_LEVEL
+               ? store->meta.time_ms - clock_ms
+               : 0;
+}
+
 int batch_write(struct store *store, int64_t index, const void *batch, size_t len,
                 struct written *ret_written, struct err *err)
 {
@@ -256,9 +275,11 @@ int batch_write(struct store *store, int64_t index, const void *batch, size_t le
     store->meta.index = index;
     if (now_ms > store->meta.time_ms)
         store->meta.time_ms = now_ms;
-    struct pass pass = {.store = store, .savepoints = n == 1 && len >= LARGE_CHANGE_BYTES};
+    const int64_t ahead_ms = state_ahead_ms(store, now_ms);
+    struct pass pass = {
+        .store = store, .ahead_ms = ahead_ms, .savepoints = n == 1 && len >= LARGE_CHANGE_BYTES};
     if (!apply_all(&pass, changes, n, results)) {
-        pass = (struct pass){.store = store, .savepoints = true};
+        pass = (struct pass){.store = store, .ahead_ms = ahead_ms, .savepoints = true};
         check(apply_all(&pass, changes, n, results));
     }
     free_changes(changes, n);

@@ -16,6 +16,7 @@ struct apply {
     struct store *store;
     int64_t index;        /* of its entry */
     int64_t now_ms;       /* the state's time */
+    int64_t ahead_ms;     /* how far that is ahead of the leader's clock; see apply_clock_ms() */
     int64_t made;         /* id of what it made, for the result */
     uint64_t changed;     /* TABLE_BIT() of each table written */
     struct author author; /* borrowed from the change */
@@ -25,6 +26,11 @@ struct apply {
     int apply_##body(struct apply *apply, const struct change_##body *change, struct err *err);
 CHANGE_KINDS(X)
 #undef X
+
+/* Return the time to store where a wait or a deadline begins. It is the state's time, unless that
+ * stands still in the future because a clock was once ahead: then it is the leader's clock. So it
+ * can go back, and must not be used to put things in order. */
+int64_t apply_clock_ms(const struct apply *apply);
 
 /* A new id for a row of any kind but nodes. */
 int64_t apply_next_id(struct apply *apply);

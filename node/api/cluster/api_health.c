@@ -378,7 +378,8 @@ static void describe_time(struct daemon *d, struct health_reply *reply)
     if (ahead_ms <= CLOCK_FAR_MS || clocks_is_unset(d->member->clocks))
         return;
     clocks_put_offset(ahead_ms, &text);
-    diagnose_add(reply, REASON_STATE_FROM_FUTURE, FINDING_NOTE, "cluster", "", "no action needed",
+    diagnose_add(reply, REASON_STATE_FROM_FUTURE, FINDING_NOTE, "cluster", "",
+                 "keep the clocks synchronized with NTP",
                  "the cluster state has a timestamp in the future (%s) because a clock was wrong; "
                  "events carry that timestamp until the real time catches up",
                  text.data);

@@ -82,15 +82,25 @@ static bool is_synchronized(void)
     return adjtimex(&t) != TIME_ERROR && !(t.status & STA_UNSYNC);
 }
 
+static bool is_confirmed(const struct clocks *c)
+{
+    return c->stepped || clock_boot_ms() - c->started_ms >= CONFIRMED_MS || is_synchronized();
+}
+
 bool clocks_is_unset(const struct clocks *c)
 {
     int64_t now_ms = clock_wall_ms();
     int64_t state_ms = c ? store_time_ms(c->daemon->store) : 0;
     if (!clock_is_unset(now_ms, state_ms, false))
         return false;
-    return !c || clock_is_unset(now_ms, state_ms,
-                                c->stepped || clock_boot_ms() - c->started_ms >= CONFIRMED_MS ||
-                                    is_synchronized());
+    return !c || clock_is_unset(now_ms, state_ms, is_confirmed(c));
+}
+
+int64_t clocks_batch_ms(const struct clocks *c)
+{
+    const int64_t now_ms = daemon_now_ms(c->daemon), state_ms = store_time_ms(c->daemon->store);
+    return now_ms >= state_ms || (now_ms >= CLOCK_EARLIEST_MS && is_confirmed(c)) ? now_ms
+                                                                                  : state_ms;
 }
 
 int clocks_check(const struct clocks *c, struct err *err)

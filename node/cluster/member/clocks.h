@@ -43,6 +43,10 @@ int64_t clocks_offset_ms(const struct clocks *c, int64_t id);
  * is NULL outside a cluster. */
 bool clocks_is_unset(const struct clocks *c);
 
+/* Return the time for a batch of changes. It is before the state's time only if our clock counts as
+ * set, because a wait that began by a clock that is behind would end early. */
+int64_t clocks_batch_ms(const struct clocks *c);
+
 /* Call this before signing anything: ERR_UNAVAILABLE if clocks_is_unset(). */
 int clocks_check(const struct clocks *c, struct err *err);
 

@@ -466,7 +466,7 @@ int apply_node_status(struct apply *apply, const struct change_node_status *chan
         return err->code;
     if (node.status != change->status) {
         node.status = change->status;
-        node.status_ms = apply->now_ms;
+        node.status_ms = apply_clock_ms(apply);
         node.planned_stop = change->planned_stop;
         apply_put(apply, TABLE_NODE, &node);
         apply_event_as(apply,
@@ -534,7 +534,7 @@ int apply_node_hold(struct apply *apply, const struct change_node_hold *change, 
                     holds ? "is held for a restart, so its tasks with data wait for it"
                     : change->expired_ms ? "is no longer held: the time for its restart has run out"
                                          : "is no longer held for a restart");
-    node.hold_until_ms = holds ? apply->now_ms + change->duration_ms : 0;
+    node.hold_until_ms = holds ? apply_clock_ms(apply) + change->duration_ms : 0;
     if (holds && change->pause && node.availability == AVAILABLE_ACTIVE) {
         node.availability = AVAILABLE_PAUSE;
         node.paused_by_hold = true;

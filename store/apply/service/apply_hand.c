@@ -50,7 +50,7 @@ static void set_stopped(struct apply *apply, struct service *service,
         service->stopped = false;
         service->stop_cause = STOP_MANUAL;
         if (service->proof == PROOF_UNTRIED && service->rollout == ROLLOUT_UPDATING)
-            service->rollout_ms = apply->now_ms; /* its deadline has waited for the start */
+            service->rollout_ms = apply_clock_ms(apply); /* its deadline has waited for the start */
         apply_put(apply, TABLE_SERVICE, service);
     } else {
         service_mark_stopped(apply, service, change->cause);

@@ -87,7 +87,8 @@ static struct task_census take_census(struct apply *apply, struct service *servi
     store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
     for (size_t i = 0; i < n; i++) {
         const struct task *t = &tasks[i];
-        const bool has_lasted = evidence_has_lasted(apply, &service->spec, t, apply->now_ms);
+        const bool has_lasted =
+            evidence_has_lasted(apply, &service->spec, t, apply_clock_ms(apply));
         census.any_lasted |= has_lasted;
         census.current_lasted |= has_lasted && t->revision == service->revision;
         evidence_on_replaced(apply, service, t);
@@ -200,7 +201,7 @@ static void begin_rollout(struct apply *apply, struct service *service, const ch
     service->rollout = any && !job ? ROLLOUT_UPDATING : ROLLOUT_DONE;
     if (is_new)
         evidence_await(apply, service);
-    service->rollout_ms = apply->now_ms;
+    service->rollout_ms = apply_clock_ms(apply);
 }
 
 static void set_spec(struct service *service, const struct spec *spec)

@@ -176,7 +176,7 @@ static int set_rollout(struct apply *apply, struct service *service,
     if (back)
         return service_roll_back(apply, service, service->stable_revision, message, err);
     service->rollout = change->state;
-    service->rollout_ms = apply->now_ms;
+    service->rollout_ms = apply_clock_ms(apply);
     bool over = change->state == ROLLOUT_ROLLED_BACK || change->state == ROLLOUT_DONE;
     if (over)
         evidence_on_rolled_out(apply, service);

@@ -105,8 +105,8 @@ static void start(struct apply *apply, struct service *service,
                           .number = ++service->runs,
                           .revision = service->revision,
                           .scheduled_ms = change->scheduled_ms,
-                          .started_ms = apply->now_ms,
-                          .ended_ms = change->skip ? apply->now_ms : 0,
+                          .started_ms = apply_clock_ms(apply),
+                          .ended_ms = change->skip ? apply_clock_ms(apply) : 0,
                           .state = change->skip ? JOB_SKIPPED : JOB_RUNNING,
                           .cause = change->cause,      /* borrowed, */
                           .message = change->message}; /* likewise */
@@ -151,7 +151,7 @@ static void end(struct apply *apply, struct job_run *run, const struct change_jo
     cleanup_of(service) struct service service = {0};
     const char *message = str_or_empty(change->message);
     run->state = change->state;
-    run->ended_ms = apply->now_ms;
+    run->ended_ms = apply_clock_ms(apply);
     free(run->message);
     run->message = str_copy(message);
     apply_put(apply, TABLE_JOB_RUN, run);

@@ -113,7 +113,7 @@ static int begin(struct apply *apply, const struct change_live_move *change, str
         return err_set(err, ERR_CONFLICT, "task %" PRId64 " cannot take over from task %" PRId64,
                        next->id, old->id);
     old->live = next->live = (struct live_move){
-        .other_task = next->id, .index = apply->index, .began_ms = apply->now_ms};
+        .other_task = next->id, .index = apply->index, .began_ms = apply_clock_ms(apply)};
     next->live.other_task = old->id;
     put_tasks(apply, &tasks, LIVE_CHECKPOINTING);
     cleanup_free char *title = task_title(old);

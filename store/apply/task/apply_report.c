@@ -159,8 +159,8 @@ static void observe(struct apply *apply, const struct node *node,
     if (is_news(&task, node, seen)) {
         const struct task before = task; /* only its numbers are used */
         if (seen->state != TASK_COMPLETE)
-            evidence_note(apply, &task, clamp_time(seen->state_ms, apply->now_ms));
-        take_observation(&task, seen, apply->now_ms);
+            evidence_note(apply, &task, clamp_time(seen->state_ms, apply_clock_ms(apply)));
+        take_observation(&task, seen, apply_clock_ms(apply));
         apply_put(apply, TABLE_TASK, &task);
         report_event(apply, node, &before, &task);
         if (task.state == TASK_RUNNING && before.state != TASK_RUNNING)

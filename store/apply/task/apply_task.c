@@ -214,8 +214,8 @@ static int place(struct apply *apply, const struct service *service, const struc
                         .network_task = *str_or_empty(spec->partner) ? 0 : change->network_task,
                         .partner_task = *str_or_empty(spec->partner) ? change->network_task : 0,
                         .addresses = mem_alloc(spec->networks_n, sizeof(struct task_address)),
-                        .created_ms = apply->now_ms,
-                        .state_ms = apply->now_ms};
+                        .created_ms = apply_clock_ms(apply),
+                        .state_ms = apply_clock_ms(apply)};
     if (change->beside)
         inherit_failures(apply, &task);
     slot_data_place(apply, service, node, &task);
@@ -281,7 +281,7 @@ int apply_task_end(struct apply *apply, const struct change_task_end *change, st
     }
     if (task.desired != DESIRED_END) {
         cleanup_free char *title = task_title(&task);
-        evidence_note(apply, &task, apply->now_ms);
+        evidence_note(apply, &task, apply_clock_ms(apply));
         task.desired = DESIRED_END;
         apply_put(apply, TABLE_TASK, &task);
         const char *reason = str_or_empty(change->reason);
@@ -297,7 +297,7 @@ void task_delete(struct apply *apply, const struct task *task)
 {
     if (task_moves_live(task))
         live_move_settle(apply, task->id, "it was lost with its node");
-    evidence_note(apply, task, apply->now_ms);
+    evidence_note(apply, task, apply_clock_ms(apply));
     addresses_return(apply->store, task->addresses, task->addresses_n, task->id);
     apply_delete(apply, TABLE_TASK, task->id);
     sqlite3_stmt *stmt = sql(&apply->store->sql, SQL_REVISION_FIND);

@@ -58,7 +58,7 @@ bool evidence_is_serving(struct apply *apply, const struct service *service,
                          const struct task *task)
 {
     return task->desired == DESIRED_RUN && !task_is_outdated(service, task) &&
-           task_may_serve(task) && task->run == 1 && apply->now_ms >= task_steady_ms(task);
+           task_may_serve(task) && task->run == 1 && apply_clock_ms(apply) >= task_steady_ms(task);
 }
 
 /* True if @task is in its first try, and has no check to pass. */
@@ -89,7 +89,7 @@ void evidence_on_replaced(struct apply *apply, struct service *service, const st
     if (is_failed_migration(apply, service, task)) /* however long it ran */
         service->proof = PROOF_PENDING;
     /* A first deploy that is replaced at once is all that there is to go back to. */
-    if (has_worked(apply, service, task, apply->now_ms) ||
+    if (has_worked(apply, service, task, apply_clock_ms(apply)) ||
         evidence_is_serving(apply, service, task) ||
         (service->stable_revision == 0 && is_blameless(service, task)))
         service->proof = PROOF_GIVEN;
@@ -137,7 +137,7 @@ static void note_slot(struct apply *apply, int64_t service_id, int64_t slot)
     while (sql_step(stmt)) {
         cleanup_of(task) struct task task;
         row_decode(TABLE_TASK, stmt, &task);
-        evidence_note(apply, &task, apply->now_ms);
+        evidence_note(apply, &task, apply_clock_ms(apply));
     }
 }
 

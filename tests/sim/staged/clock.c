@@ -134,3 +134,46 @@ STAGED_RUN(schedules_and_tokens_work_although_the_state_is_from_the_future)
     const char *tokens = succeeds(N1, "token ls --format {name}:{expired}={expires_ms}");
     expect(is_near(largest(tokens, "hour:false="), EPOCH_MS + world->now_ms + HOUR_MS));
 }
+
+static void set_all_clocks(int days)
+{
+    for (int machine = N1; machine <= N3; machine++)
+        world->machines[machine].skew_ms = days * DAY_MS;
+    pass_time(25000);
+}
+
+static void leave_the_state_a_year_ahead(void)
+{
+    set_all_clocks(365);
+    succeeds(N1, "token create -q any");
+    set_all_clocks(0);
+    expect(lines(wherry(N1, "status --format {findings}")->output, "in the future"));
+}
+
+STAGED_RUN(a_failover_waits_its_time_although_the_state_is_from_the_future)
+{
+    form_cluster_of(3);
+    compose("app", "services: {web: {image: web, environment: {SERVICE: web},"
+                   " x-wherry: {failover: 20s}}}");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    leave_the_state_a_year_ahead();
+    machine_cut_power(next_running("web", NULL)->machine);
+    pass_time(15000);
+    expect(running("web") == 0);
+    within(60, serving("web") == 1);
+}
+
+STAGED_RUN(deadlines_pass_although_the_state_is_from_the_future)
+{
+    form_cluster_of(1);
+    compose("app", "services: {web: {image: web}}");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    leave_the_state_a_year_ahead();
+    compose("app", "services: {web: {image: web, environment: {NEW: 1},"
+                   " deploy: {placement: {constraints: [node.labels.no==such]}},"
+                   " x-wherry: {rollout-deadline: 5s}},"
+                   " job: {image: job, deploy: {mode: replicated-job}, x-wherry: {deadline: 2s}}}");
+    succeeds(N1, "deploy -d -f app/compose.yaml");
+    within(30, lines(wherry(N1, "job ls --json app.job")->output, "deadline of 2 s"));
+    within(30, lines(wherry(N1, "ls --json")->output, "no progress for 5 s"));
+}
