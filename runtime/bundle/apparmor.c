@@ -39,6 +39,30 @@ static const char profile_text[] =
     "  deny /sys/{firmware,kernel/security,devices/virtual/powercap}/** rw,\n"
     "}\n";
 
+/* This denies nothing. But the programs of a container without any profile would get those that the
+ * node has for the same paths, which do not fit the image. "file" makes them inherit this one. */
+static const char permissive_text[] =
+    "profile " APPARMOR_PERMISSIVE " flags=(attach_disconnected, mediate_deleted) {\n"
+    "  capability, file, network, unix, dbus, signal, ptrace,\n"
+    "  mount, remount, umount, pivot_root,\n"
+    "  change_profile,\n"
+    "}\n";
+
+static struct own_profile {
+    const char *name;
+    const char *text;
+    bool is_current; /* one that this process has not loaded may be that of another version */
+} own_profiles[] = {{.name = APPARMOR_DEFAULT, .text = profile_text},
+                    {.name = APPARMOR_PERMISSIVE, .text = permissive_text}};
+
+static struct own_profile *find_own_profile(const char *name)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(own_profiles); i++)
+        if (str_equal(name, own_profiles[i].name))
+            return &own_profiles[i];
+    return NULL;
+}
+
 /* --- the choice ------------------------------------------------------------------------------- */
 
 static bool is_within(const char *path, const char *dir)
@@ -82,7 +106,10 @@ const char *apparmor_choose(const struct container_spec *spec, const struct appa
         return APPARMOR_DEFAULT;
     if (*named)
         return named;
-    return host->isolates || needs_more(spec, host) ? NULL : APPARMOR_DEFAULT;
+    /* A privileged container may manage the node, whose profiles trust only unconfined peers. */
+    if (host->isolates || spec->options.privileged)
+        return NULL;
+    return needs_more(spec, host) ? APPARMOR_PERMISSIVE : APPARMOR_DEFAULT;
 }
 
 /* --- the kernel ------------------------------------------------------------------------------- */
@@ -108,7 +135,7 @@ bool apparmor_lacks_profile(const char *name)
     return file_read(SECURITYFS "/profiles", FILE_MAX, &list, NULL) == 0 && !is_loaded(name);
 }
 
-static int run_parser(struct err *err)
+static int run_parser(const struct own_profile *profile, struct err *err)
 {
     static const char *const argv[] = {"apparmor_parser", "--replace", "--skip-cache", "--quiet",
                                        NULL};
@@ -116,7 +143,7 @@ static int run_parser(struct err *err)
     /* Later ABIs deny more kinds of things unless a rule allows them. AppArmor 2 has no ABIs. */
     if (file_exists("/etc/apparmor.d/abi/3.0"))
         buf_puts(&text, "abi <abi/3.0>,\n");
-    buf_puts(&text, profile_text);
+    buf_puts(&text, profile->text);
     const struct process_io io = {
         .input = &text, .out = &out, .errors = &out, .max_bytes = PARSER_OUTPUT_MAX};
     const int status = process_communicate(&(struct process){.argv = argv}, &io,
@@ -127,14 +154,13 @@ static int run_parser(struct err *err)
     if (status <= 0)
         return status;
     const char *said = str_or_empty(out.data);
-    return err_set(err, ERR_FAILED, "cannot load the AppArmor profile " APPARMOR_DEFAULT ": %.*s",
+    return err_set(err, ERR_FAILED, "cannot load the AppArmor profile %s: %.*s", profile->name,
                    (int)strcspn(said, "\n"), said);
 }
 
-int apparmor_load(struct err *err)
+static int load_profile(struct own_profile *profile, struct err *err)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-    static bool is_ours; /* one that was loaded before may be that of another version */
     if (user_namespace_is_nested())
         return err_set(err, ERR_UNSUPPORTED,
                        "cannot load an AppArmor profile while Wherry runs in an unprivileged "
@@ -144,13 +170,18 @@ int apparmor_load(struct err *err)
                        "cannot load the AppArmor profile, because AppArmor's kernel files are "
                        "missing: mount securityfs on /sys/kernel/security");
     pthread_mutex_lock(&lock);
-    const int rv = is_ours && is_loaded(APPARMOR_DEFAULT) ? 0 : run_parser(err);
-    is_ours = rv == 0;
+    const int rv = profile->is_current && is_loaded(profile->name) ? 0 : run_parser(profile, err);
+    profile->is_current = rv == 0;
     pthread_mutex_unlock(&lock);
     return rv;
 }
 
-static bool is_in_use(void)
+int apparmor_load(struct err *err)
+{
+    return load_profile(&own_profiles[0], err);
+}
+
+static bool is_in_use(const char *name)
 {
     glob_t labels = {0};
     bool found = false;
@@ -158,7 +189,7 @@ static bool is_in_use(void)
     for (size_t i = 0; i < labels.gl_pathc && !found; i++) {
         cleanup_buf struct buf label = BUF_INIT;
         found = file_read(labels.gl_pathv[i], FILE_MAX, &label, NULL) == 0 &&
-                strstr(str_or_empty(label.data), APPARMOR_DEFAULT);
+                strstr(str_or_empty(label.data), name);
     }
     globfree(&labels);
     return found;
@@ -166,9 +197,13 @@ static bool is_in_use(void)
 
 int apparmor_unload(struct err *err)
 {
-    if (!is_loaded(APPARMOR_DEFAULT) || is_in_use())
-        return 0;
-    return file_write_kernel(SECURITYFS "/.remove", APPARMOR_DEFAULT, err);
+    for (size_t i = 0; i < ARRAY_SIZE(own_profiles); i++) {
+        const char *name = own_profiles[i].name;
+        if (is_loaded(name) && !is_in_use(name) &&
+            file_write_kernel(SECURITYFS "/.remove", name, err) < 0)
+            return err->code;
+    }
+    return 0;
 }
 
 /* --- containers ------------------------------------------------------------------------------- */
@@ -182,8 +217,9 @@ int apparmor_prepare(const struct runtime *rt, const struct container_spec *spec
                                        .has_own_seccomp = rt->seccomp != NULL,
                                        .isolates = isolates};
     const char *profile = apparmor_choose(spec, &host);
+    struct own_profile *own = find_own_profile(profile);
     struct err why;
-    if (str_equal(profile, APPARMOR_DEFAULT) && apparmor_load(&why) < 0) {
+    if (own && load_profile(own, &why) < 0) {
         if (named)
             return err_set_from(err, &why, why.code, "%s", why.msg);
         profile = NULL;
@@ -207,5 +243,6 @@ char *apparmor_profile_of(const struct runtime *rt, const char *id)
 int apparmor_prepare_exec(const struct runtime *rt, const char *id, struct err *err)
 {
     cleanup_free char *profile = apparmor_profile_of(rt, id);
-    return str_equal(profile, APPARMOR_DEFAULT) ? apparmor_load(err) : 0;
+    struct own_profile *own = find_own_profile(profile);
+    return own ? load_profile(own, err) : 0;
 }

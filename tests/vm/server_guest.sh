@@ -33,7 +33,7 @@ inside() { wherry exec "shop.$1" sh -c "$2"; }
 pid_of() { pgrep -of "^httpd -f -h /etc -r $1\$"; }
 # Without a profile, the label is "crun (unconfined)".
 has_label() { says "$2" cat "/proc/$(pid_of "$1")/attr/current"; }
-is_loaded() { grep -c '^wherry-default ' /sys/kernel/security/apparmor/profiles; }
+is_loaded() { grep -c '^wherry-' /sys/kernel/security/apparmor/profiles; }
 unload() { printf %s "$1" >/sys/kernel/security/apparmor/.remove; }
 shop_has_network() {
     wait_for 60 serves_on 8080 &&
@@ -120,6 +120,21 @@ among_themselves() { # among_themselves OPTION...
     api rm -f probe >/dev/null
     return $status
 }
+# The node has a profile for a path that an image uses too, as Ubuntu has for tcpdump.
+permissive_cases() {
+    local permissive='^wherry-permissive (enforce)' program='cp /bin/busybox /tmp/cat && /tmp/cat /proc/self/attr/current'
+    local nested="mkdir /new && mount --rbind / /new && mount --make-rprivate / && mount -o remount,bind,ro /new && cd /new && pivot_root . tmp && umount -l /tmp"
+    apparmor_parser -r <<<'profile of-the-node /tmp/cat flags=(attach_disconnected) { file, }'
+    test_case "the node's profile attaches in an unconfined container" says of-the-node run --security-opt apparmor=unconfined "$program"
+    test_case "but not with SYS_ADMIN" says "$permissive" run --cap-add SYS_ADMIN "$program"
+    test_case "nor with the node's processes, which it can read and signal" says "$permissive" \
+        run --pid host --cap-add SYS_PTRACE "readlink /proc/1/exe && kill -0 1 && $program"
+    test_case "nor without seccomp, where it can mount in a user namespace" says "$permissive" \
+        run --security-opt seccomp=unconfined "unshare -Urm sh -c '$mount_tmpfs' && $program"
+    test_case "the permissive profile allows what a nested runtime does" says written \
+        run --cap-add SYS_ADMIN --security-opt seccomp=unconfined "$nested && $write_proc"
+    unload of-the-node
+}
 without_parser() {
     mv /usr/sbin/apparmor_parser /root
     "$@"
@@ -154,6 +169,7 @@ rebootedserver() {
     test_case "the profile denies mounts" says 'ermission denied' run --cap-add SYS_ADMIN --security-opt apparmor=wherry-default "$mount_tmpfs"
     test_case "Docker's API can turn it off" says written api run --rm --security-opt apparmor=unconfined demo/busybox:1 sh -c "$write_proc"
     test_case "so can the CLI" says written run --security-opt apparmor=unconfined "$write_proc"
+    permissive_cases
     unload wherry-default
     test_case "a command loads the profile again" says "$confined" inside web "$label"
 

@@ -39,7 +39,6 @@ static void test_ordinary_containers_get_the_default(void **state)
 static void test_the_default_takes_nothing_that_was_given(void **state)
 {
     const struct container_spec specs[] = {
-        {.options = {.privileged = true}},
         {.options = {TEXTS(cap_add, "SYS_ADMIN")}},
         {.options = {TEXTS(cap_add, "ALL")}},
         {.options = {.seccomp = "unconfined"}},
@@ -56,7 +55,8 @@ static void test_the_default_takes_nothing_that_was_given(void **state)
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(specs); i++)
-        assert_profile(specs[i], usual, "none");
+        assert_profile(specs[i], usual, APPARMOR_PERMISSIVE);
+    assert_profile((struct container_spec){.options = {.privileged = true}}, usual, "none");
 }
 
 static void test_some_nodes_and_runtimes_have_no_default(void **state)
@@ -65,7 +65,8 @@ static void test_some_nodes_and_runtimes_have_no_default(void **state)
     (void)state;
     assert_profile(plain, (struct apparmor_host){0}, "none");
     assert_profile(plain, (struct apparmor_host){.enabled = true, .isolates = true}, "none");
-    assert_profile(plain, (struct apparmor_host){.enabled = true, .has_own_seccomp = true}, "none");
+    assert_profile(plain, (struct apparmor_host){.enabled = true, .has_own_seccomp = true},
+                   APPARMOR_PERMISSIVE);
 }
 
 static void test_a_named_profile_wins(void **state)
