@@ -74,7 +74,7 @@ static json_t *load(int fd)
 {
     cleanup_free char *text = mem_alloc(1, DOCUMENT_MAX);
     ssize_t n = fd < 0 ? -1 : pread(fd, text, DOCUMENT_MAX, 0);
-    return n < 0 ? NULL : json_loadb(text, (size_t)n, 0, NULL);
+    return n < 0 ? NULL : json_loadb(text, (size_t)n, JSON_ALLOW_NUL, NULL);
 }
 
 static json_t *load_inside(const char *folder, const char *name)

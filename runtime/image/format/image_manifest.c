@@ -35,6 +35,28 @@ static size_t count_values(const char *data, size_t len)
     return n;
 }
 
+/* These members of an image's config only tell how it was built. */
+static bool is_build_note(const char *key)
+{
+    return str_equal(key, "history") || str_equal(key, "container_config") ||
+           str_equal(key, "comment");
+}
+
+/* A NUL would cut a string short, so that it meant something else to us than to other tools. */
+static bool has_harmful_nul(json_t *value, bool is_root)
+{
+    if (json_is_string(value))
+        return strlen(json_string_value(value)) != json_string_length(value);
+    for (size_t i = 0; i < json_array_size(value); i++)
+        if (has_harmful_nul(json_array_get(value, i), false))
+            return true;
+    for (void *at = json_object_iter(value); at; at = json_object_iter_next(value, at))
+        if (!(is_root && is_build_note(json_object_iter_key(at))) &&
+            has_harmful_nul(json_object_iter_value(at), false))
+            return true;
+    return false;
+}
+
 int image_json_load(const char *what, const char *data, size_t len, json_t **ret_root,
                     struct err *err)
 {
@@ -44,10 +66,14 @@ int image_json_load(const char *what, const char *data, size_t len, json_t **ret
     if (count_values(data, len) > JSON_VALUES_MAX)
         return err_set(err, ERR_TOOBIG, "%s has too many values (limit %d)", what, JSON_VALUES_MAX);
     json_error_t at;
-    json_t *root = json_loadb(data, len, JSON_REJECT_DUPLICATES, &at);
+    json_t *root = json_loadb(data, len, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &at);
     if (!root)
         return err_set(err, ERR_CORRUPT, "%s is not valid JSON: line %d: %s", what, at.line,
                        at.text);
+    if (has_harmful_nul(root, true)) {
+        json_decref(root);
+        return err_set(err, ERR_CORRUPT, "%s has a string with a NUL character", what);
+    }
     *ret_root = root;
     return 0;
 }

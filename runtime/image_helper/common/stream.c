@@ -55,6 +55,15 @@ int archive_err(struct archive *archive, const char *what, struct err *err)
     return err_set(err, ERR_CORRUPT, "%s: %s", what, text ? text : "corrupt data");
 }
 
+bool archive_lacks_only_padding(struct archive *archive, int64_t content_end)
+{
+    enum {
+        BLOCK_BYTES = 512,
+    };
+    return content_end % BLOCK_BYTES != 0 &&
+           archive_filter_bytes(archive, 0) / BLOCK_BYTES == content_end / BLOCK_BYTES;
+}
+
 /* The next bytes of the file, hashed. */
 static la_ssize_t read_file(struct archive *a, void *arg, const void **ret)
 {
@@ -260,7 +269,7 @@ int stream_finish(struct stream *s, char ret_outer[IMAGE_DIGEST_SIZE],
     la_ssize_t n;
     while ((n = read_unpacked(s->unpacker, s, &block)) > 0)
         continue;
-    if (n < 0) {
+    if (n < 0 || s->too_big || s->bomb || s->error) {
         int rv = stream_err(s, err);
         return rv < 0 ? rv : err_set(err, ERR_CORRUPT, "decompress: corrupt data");
     }

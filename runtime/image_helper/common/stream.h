@@ -17,6 +17,7 @@
 
 #include "runtime/image/format/image_name.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -63,5 +64,10 @@ void digest_text(struct digest *digest, char ret[IMAGE_DIGEST_SIZE]);
 
 /* The code that fits what libarchive says is wrong with @archive. */
 int archive_err(struct archive *archive, const char *what, struct err *err);
+
+/* Return true if @archive has failed only because it stops after its last file's content, which
+ * ended at the offset @content_end. Docker's client and umoci write such archives, and Go reads
+ * them. */
+bool archive_lacks_only_padding(struct archive *archive, int64_t content_end);
 
 #endif

@@ -250,7 +250,7 @@ static int write_content(struct archive *archive, int fd, int64_t size, const ch
         int failed = write_block(fd, data, n, offset);
         if (failed < 0)
             return err_errno(err, -failed, "write '%.100s'", path);
-        if (offset + (int64_t)n == size) /* the padding may be missing: see tarball.c */
+        if (offset + (int64_t)n == size) /* the padding may be missing: see stream.h */
             break;
     }
     if (rv != ARCHIVE_OK && rv != ARCHIVE_EOF)

@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <locale.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -191,13 +192,15 @@ static int unpack_entry(struct layer *l, struct archive_entry *entry, struct err
 static int unpack_all(struct layer *l, struct err *err)
 {
     struct archive_entry *entry;
+    int64_t content_end = 0;
     int rv;
     while ((rv = archive_read_next_header(l->archive, &entry)) == ARCHIVE_OK ||
            rv == ARCHIVE_WARN) {
+        content_end = archive_filter_bytes(l->archive, 0) + MIN(archive_entry_size(entry), l->left);
         if ((rv = unpack_entry(l, entry, err)) < 0)
             return rv;
     }
-    if (rv != ARCHIVE_EOF)
+    if (rv != ARCHIVE_EOF && !archive_lacks_only_padding(l->archive, content_end))
         return archive_err(l->archive, "read layer", err);
     if (!l->root_seen)
         l->job->on_implied(l->job->arg, ".");

@@ -324,17 +324,6 @@ static int unpack_entry(struct unpack *u, struct archive_entry *entry, struct er
     return entry_make(&u->tree, u->archive, entry, parent, base, path, &u->left, err);
 }
 
-/* Docker's client stops right after the last file's content when it adds a Dockerfile to a build
- * context, and Go reads such an archive. @content_end is where that content ended. */
-static bool lacks_only_padding(struct archive *archive, int64_t content_end)
-{
-    enum {
-        BLOCK_BYTES = 512,
-    };
-    return content_end % BLOCK_BYTES != 0 &&
-           archive_filter_bytes(archive, 0) / BLOCK_BYTES == content_end / BLOCK_BYTES;
-}
-
 /* What unpack_entry() would refuse, found without writing anything. */
 static int check_entry(struct unpack *u, struct archive_entry *entry, struct err *err)
 {
@@ -368,7 +357,7 @@ static int read_entries(struct unpack *u, entry_cb on_entry, struct err *err)
         if ((rv = on_entry(u, entry, err)) < 0)
             return rv;
     }
-    if (rv == ARCHIVE_EOF || lacks_only_padding(u->archive, content_end))
+    if (rv == ARCHIVE_EOF || archive_lacks_only_padding(u->archive, content_end))
         return 0;
     return archive_err(u->archive, "read archive", err);
 }

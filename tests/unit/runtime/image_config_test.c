@@ -85,6 +85,18 @@ static void config_may_say_nothing(void **state)
     image_release(&image);
 }
 
+static void the_history_may_have_a_nul(void **state)
+{
+    struct image image;
+    struct err err;
+    (void)state;
+    assert_int_equal(parse_config("{\"history\":[{\"created_by\":\"tr -d \\u0000\"}],"
+                                  "\"container_config\":{\"Cmd\":[\"\\u0000\"]}," ROOTFS "}",
+                                  &image, &err),
+                     0);
+    image_release(&image);
+}
+
 static void bad_configs_are_refused(void **state)
 {
     static const struct {
@@ -278,6 +290,7 @@ int main(void)
         cmocka_unit_test(config_is_read),
         cmocka_unit_test(a_relative_working_directory_starts_at_the_root),
         cmocka_unit_test(config_may_say_nothing),
+        cmocka_unit_test(the_history_may_have_a_nul),
         cmocka_unit_test(bad_configs_are_refused),
         cmocka_unit_test(configs_of_other_machines_are_refused),
         cmocka_unit_test(swollen_json_is_refused_before_it_is_parsed),

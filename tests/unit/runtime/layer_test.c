@@ -523,6 +523,19 @@ static int unpack_compressed(struct fixture *f, int filter, size_t cut, const ch
 static const int filters[] = {ARCHIVE_FILTER_GZIP, ARCHIVE_FILTER_ZSTD, ARCHIVE_FILTER_XZ,
                               ARCHIVE_FILTER_BZIP2};
 
+static void the_last_file_may_lack_its_padding_but_no_content(void **state)
+{
+    struct fixture *f = *state;
+    tar_file(&f->tar, "x", "content");
+    tar_end(&f->tar);
+    const char *content = memmem(f->tar.bytes.data, f->tar.bytes.len, "content", 7);
+    f->tar.bytes.len = (size_t)(content - f->tar.bytes.data) + 7;
+    assert_int_equal(unpack_compressed(f, ARCHIVE_FILTER_GZIP, 0, ""), 0);
+    assert_content(f, "x", "content");
+    f->tar.bytes.len--;
+    assert_int_equal(unpack_compressed(f, ARCHIVE_FILTER_GZIP, 0, ""), ERR_CORRUPT);
+}
+
 static void compressed_layers_are_read(void **state)
 {
     struct fixture *f = *state;
@@ -671,6 +684,7 @@ int main(void)
         T(later_entries_win),
         T(file_in_a_file_is_refused),
         T(wrong_digests_are_noticed),
+        T(the_last_file_may_lack_its_padding_but_no_content),
         T(compressed_layers_are_read),
         T(a_name_does_not_make_a_tar_compressed),
         T(nested_compression_stays_packed),
