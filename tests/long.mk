@@ -40,7 +40,9 @@ LONG_kubernetes = $(filter-out $(LONG_published),$(wildcard tests/e2e/kubernetes
 LONG_cri = $(filter-out $(LONG_published) $(LONG_kubeadm),$(wildcard tests/e2e/cri/*_long.sh))
 LONG_kubeadm = $(wildcard tests/vm/cri_*.sh tests/e2e/cri/*classes_long.sh) tests/e2e/cri/virtual_machine_long.sh
 LONG_kernel = $(wildcard $(call scripts,vm/wireguard* vm/sleep* vm/tenants* vm/criu))
-TEST_PACKAGES += containernetworking-plugins criu
+# Ubuntu 24.04 does not have it.
+CRIU_PACKAGE = $(shell grep -qs CODENAME=noble /etc/os-release || echo criu)
+TEST_PACKAGES += containernetworking-plugins $(CRIU_PACKAGE)
 LONG_backups = $(wildcard tests/e2e/backups/*_long.sh) $(call scripts,e2e/backups/disaster e2e/backups/restore)
 TEST_PACKAGES += vde-switch
 LONG_network = $(wildcard tests/e2e/mesh/*_long.sh)
