@@ -34,6 +34,7 @@
 #include "node/network/ingress/floating_ip.h"
 #include "node/network/ingress/ingress.h"
 #include "node/network/mesh/mesh.h"
+#include "node/network/probe/prober.h"
 #include "node/security/trust/certs.h"
 #include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
@@ -61,6 +62,7 @@ static void on_networks(struct daemon *d)
     dns_listen(d->dns);
     dns_on_change(d->dns, TABLE_BIT(TABLE_NODE));
     ingress_on_change(d->ingress, 0);
+    prober_on_network(d);
 }
 
 static void start_network(struct daemon *d)
@@ -221,6 +223,7 @@ static const struct part {
     {STAGE_NODE, NO_WITNESS, .start = disk_watch_start},
     {STAGE_NODE, NO_WITNESS, .start = start_restores, .on_change = restores_on_change},
     {STAGE_NODE, ALL_NODES, .start = start_mesh},
+    {STAGE_NODE, NO_WITNESS, .start = prober_start},
     {STAGE_NODE, ALL_NODES, .start = backups_start},
     {STAGE_NODE, NO_WITNESS, .start = backup_schedule_start},
     {STAGE_NODE, ALL_NODES, .start = offsite_start, .on_change = offsite_on_change,

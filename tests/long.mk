@@ -45,7 +45,7 @@ CRIU_PACKAGE = $(shell grep -qs CODENAME=noble /etc/os-release || echo criu)
 TEST_PACKAGES += containernetworking-plugins $(CRIU_PACKAGE)
 LONG_backups = $(wildcard tests/e2e/backups/*_long.sh) $(call scripts,e2e/backups/disaster e2e/backups/restore)
 TEST_PACKAGES += vde-switch
-LONG_network = $(wildcard tests/e2e/mesh/*_long.sh)
+LONG_network = $(wildcard tests/e2e/mesh/*_long.sh) tests/e2e/network/probes.sh
 LONG_docker = $(call scripts,e2e/docker/differential_commands e2e/docker/differential_compose)
 LONG_ui = $(call scripts,e2e/web/ui) $(wildcard tests/e2e/web/*_long.sh)
 LONG_vm = $(wildcard tests/e2e/vm/vm_*.sh)

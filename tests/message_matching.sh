@@ -23,6 +23,7 @@ cli/compose/yaml/yaml_syntax_fixes.c      | habits            | output of libfya
 cli/machine/ssh.c                         | said              | output of ssh
 cli/git/git_fetch.c                       | *                 | output of git and ssh
 runtime/builder/build_output.c            | *                 | output of buildah
+runtime/net/probe/rule_text.c             | table inet        | output of nft
 runtime/restic/restic_damage.c            | *                 | output of restic
 runtime/restic/restic_errors.c            | *                 | output of restic and ssh
 runtime/restic/restic_backup.c            | no such file      | output of restic

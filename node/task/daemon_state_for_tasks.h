@@ -18,6 +18,7 @@ struct task_parts {
     struct lease *lease; /* this node's time-limited right to run tasks with `single: true` */
     struct container_poll *looks;  /* polls the containers of tasks; owned by reconcile */
     struct netsync *netsync;       /* applies the cluster's network configuration */
+    struct prober *prober;         /* node/network/probe sets it */
     drain_ingress_cb ask_ingress;  /* counts the requests that HAProxy has open with a task */
     bool has_ingress;              /* node/network/ingress sets it while HAProxy runs */
     struct report *report;         /* sends the status of this node's tasks to the cluster */

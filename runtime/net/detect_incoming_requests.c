@@ -5,6 +5,7 @@
 #include "runtime/net/netdev.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netns.h"
+#include "runtime/net/probe/syn.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -19,7 +20,7 @@
 #include <unistd.h>
 
 enum {
-    CODE_MAX = 64,
+    CODE_MAX = 72,
     LOOPBACK_INDEX = 1,
     PORT_DNS = 53,
     PORT_FIRST_CLIENT = 32768,
@@ -117,6 +118,10 @@ static void emit_network(struct code *c)
 
 static void emit_tcp(struct code *c, enum traffic_kind kind)
 {
+    /* If a real packet has a probe's number by chance, the next one counts. */
+    emit(c, BPF_LD | BPF_W | BPF_IND, SYN_SEQ_AT);
+    emit(c, BPF_ALU | BPF_AND, ~SYN_SEQ_BITS);
+    jump(c, BPF_JEQ, SYN_OUTSIDE, IGNORED, NEXT);
     emit(c, BPF_LD | BPF_B | BPF_IND, 13);
     if (kind == TRAFFIC_CLOSE)
         jump(c, BPF_JSET, TH_FIN | TH_RST, COUNTS, NEXT);

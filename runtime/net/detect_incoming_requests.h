@@ -6,7 +6,7 @@
  * A watch is a packet socket (packet(7)) on each device of the container's network namespace, with
  * a filter that lets only packets of interest through. So the watch sees packets whichever way they
  * came, and needs no firewall rules or routes on the node. Acknowledgements, TCP keepalives, pings,
- * broadcasts and traffic to ignored ports never count.
+ * broadcasts, the probes of nodes and traffic to ignored ports never count.
  *
  * One thread at a time.
  */

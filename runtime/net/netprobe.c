@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "runtime/net/netname.h"
+#include "runtime/net/packet_checksum.h"
 
 #include <errno.h>
 #include <linux/filter.h>
@@ -97,20 +98,6 @@ int netprobe_fd(const struct netprobe *probe)
     return probe->tunnel;
 }
 
-/* RFC 1071. */
-static uint16_t checksum(const char *data, size_t len)
-{
-    uint32_t sum = 0;
-    for (size_t i = 0; i < len; i += 2) {
-        uint16_t word = 0;
-        memcpy(&word, data + i, len - i < 2 ? 1 : 2);
-        sum += word;
-    }
-    while (sum >> 16)
-        sum = (sum & 0xffff) + (sum >> 16);
-    return (uint16_t)~sum;
-}
-
 static int send_between(int fd, struct in_addr from, struct in_addr to, struct iovec data)
 {
     const struct in_pktinfo source = {.ipi_spec_dst = from};
@@ -146,7 +133,7 @@ int netprobe_send(struct netprobe *probe, uint32_t peer, bool is_old, enum netpr
     memset(probe->packet, 0, len);
     memcpy(probe->packet, &header, sizeof(header));
     memcpy(probe->packet + sizeof(header), &body, sizeof(body));
-    header.checksum = checksum(probe->packet, len);
+    header.checksum = packet_checksum_of(probe->packet, len);
     memcpy(probe->packet, &header, sizeof(header));
     struct in_addr (*const hop)(uint32_t id) = is_old ? netname_old_hop : netname_peer_hop;
     return send_between(kind == NETPROBE_PLAIN ? probe->plain : probe->tunnel, hop(probe->node_id),

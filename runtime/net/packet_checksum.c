@@ -24,6 +24,18 @@ static size_t sum_of(const uint8_t *bytes, size_t len)
     return sum;
 }
 
+static size_t fold(size_t sum)
+{
+    while (sum >> 16)
+        sum = (sum & 0xffff) + (sum >> 16);
+    return sum;
+}
+
+uint16_t packet_checksum_of(const void *bytes, size_t len)
+{
+    return htons((uint16_t)~fold(sum_of(bytes, len)));
+}
+
 bool packet_checksum_fill(uint8_t *packet, size_t len)
 {
     const unsigned version = len >= IPV4_BYTES ? packet[0] >> 4 : 0;
@@ -44,8 +56,7 @@ bool packet_checksum_fill(uint8_t *packet, size_t len)
     packet[at] = packet[at + 1] = 0;
     const size_t addresses = six ? sum_of(packet + 8, 32) : sum_of(packet + 12, 8);
     size_t sum = addresses + protocol + (len - header) + sum_of(packet + header, len - header);
-    while (sum >> 16)
-        sum = (sum & 0xffff) + (sum >> 16);
+    sum = fold(sum);
     sum = sum == 0xffff ? sum : ~sum; /* for UDP, 0 would mean "none" */
     packet[at] = (uint8_t)(sum >> 8);
     packet[at + 1] = (uint8_t)sum;

@@ -15,4 +15,7 @@
  * protocols are left as they are. Returns false if the packet is malformed or incomplete. */
 bool packet_checksum_fill(uint8_t *packet, size_t len);
 
+/* Return the checksum of an IPv4 header or an ICMP message, in network byte order. */
+uint16_t packet_checksum_of(const void *bytes, size_t len);
+
 #endif

@@ -48,6 +48,7 @@
 #include "node/network/ingress/floating_ip.h"
 #include "node/network/ingress/route_report.h"
 #include "node/network/mesh/nat_traversal.h"
+#include "node/network/probe/prober.h"
 #include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 #include "node/storage/disk/copy.h"
@@ -286,7 +287,8 @@ struct asking {
     struct answer *answers; /* of all members, by id; the first is this one's own */
     size_t n;
     size_t waiting;
-    int64_t wait_ms; /* for each answer */
+    int64_t wait_ms;  /* for each answer */
+    int64_t until_ms; /* the boot time after which no node is asked again for its probes */
 };
 
 static const struct answer *answer_of(const struct asking *a, int64_t id)
@@ -510,6 +512,13 @@ static void on_answer(void *arg, const struct err *failed, const struct reply *r
     if (err.code == 0 && reply_get_err(reply, &err) == 0)
         record_decode(&health_reply_type, reply->body.data, reply->body.len, false, &answer->reply,
                       &err);
+    if (err.code == 0 && prober_is_undecided(&answer->reply) && !d->stopping &&
+        clock_boot_ms() < answer->asking->until_ms) {
+        record_release(&health_reply_type, &answer->reply);
+        answer->reply = (struct health_reply){0};
+        ask_for_health(answer);
+        return;
+    }
     /* A node with a full disk falls behind, and then refuses the caller's token. */
     if (err.code != 0 && err.reason == REASON_DISK_FULL)
         diagnose_add(&answer->reply, REASON_DISK_FULL, FINDING_WARNING, "member", err.object,
@@ -538,6 +547,7 @@ static void ask_for_health(struct answer *answer)
 static void ask_others(struct asking *a, const struct node *nodes, size_t n)
 {
     a->wait_ms = portcheck_time_ms(a->call->daemon, nodes, n) + ANSWER_MS;
+    a->until_ms = clock_boot_ms() + PROBER_VERDICT_MS;
     struct api_call *c = a->call;
     for (size_t i = 0; i < n; i++)
         if (nodes[i].id != c->daemon->id)
@@ -563,6 +573,13 @@ static void on_checked(void *arg)
     diagnose_end(own);
     api_reply(a->call, own);
     asking_free(a);
+}
+
+static void on_probed(void *arg)
+{
+    struct asking *a = arg;
+    prober_diagnose(a->call->daemon, !is_scoped(&a->call->caller), &a->answers[0].reply);
+    on_checked(a);
 }
 
 /* We have tried to connect to the others. */
@@ -613,6 +630,8 @@ void api_health(struct api_call *c, const void *request)
         a->waiting++;
         docker_copies_diagnose(d, &a->answers[0].reply, on_checked, a);
     }
+    a->waiting++;
+    prober_refresh(d, c->from == 0 ? PROBER_VERDICT_MS : PROBER_ANSWER_MS, on_probed, a);
     portcheck_run(d, nodes, settled, on_ports, a);
     record_free_list(&node_type, nodes, n);
 }

@@ -57,6 +57,7 @@ struct netsync {
     unsigned burst;
     bool disturbed;     /* others changed something since the last job began */
     int64_t generation; /* asked for */
+    int64_t changes;
     int64_t applied_index;
     struct network_memory *memory; /* of the job that runs */
     struct netpaths *paths;        /* NULL before the first time that all was in place */
@@ -247,7 +248,9 @@ static void on_heard(void *arg)
 {
     const struct net_ear *ear = arg;
     struct netsync *n = ear->netsync;
-    if (netwatch_read(ear->fd) != NETWATCH_REPAIR)
+    const enum netwatch_change change = netwatch_read(ear->fd);
+    n->changes += change != NETWATCH_NONE;
+    if (change != NETWATCH_REPAIR)
         return;
     n->disturbed = true; /* a job that runs may have looked already */
     wake_in(n, HEARD_MS);
@@ -371,6 +374,16 @@ const struct netpath *netsync_path(const struct netsync *n, int64_t id)
 struct egress_filter *netsync_egress(struct netsync *n)
 {
     return network_egress(n->memory);
+}
+
+bool netsync_is_sound(const struct netsync *n)
+{
+    return n->paths && !n->error[0] && !n->held[0];
+}
+
+int64_t netsync_changes(const struct netsync *n)
+{
+    return n->changes;
 }
 
 const char *netsync_error(const struct netsync *n)

@@ -48,6 +48,12 @@ struct egress_filter *netsync_egress(struct netsync *n);
 /* Why the last attempt failed, "" if it did not. Borrowed. */
 const char *netsync_error(const struct netsync *n);
 
+/* Return true once the state has been applied, unless a problem of the network is known. */
+bool netsync_is_sound(const struct netsync *n);
+
+/* Return how often other programs have changed the machine's network so far. */
+int64_t netsync_changes(const struct netsync *n);
+
 /* The command that lets other members connect to this one, as network_port_advice has it. Borrowed.
  */
 const char *netsync_port_advice(const struct netsync *n);

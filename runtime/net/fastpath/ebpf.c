@@ -145,6 +145,23 @@ int ebpf_program_load(const struct ebpf_code *c, const char *name, struct ebpf_p
     return rc;
 }
 
+int ebpf_program_run(int fd, const void *frame, size_t len, uint32_t argument, struct err *err)
+{
+    struct __sk_buff context;
+    union bpf_attr attr;
+    memset(&context, 0, sizeof(context));
+    context.cb[0] = argument;
+    attr_init(&attr);
+    attr.test.prog_fd = (uint32_t)fd;
+    attr.test.data_in = (uintptr_t)frame;
+    attr.test.data_size_in = (uint32_t)len;
+    attr.test.ctx_in = (uintptr_t)&context;
+    attr.test.ctx_size_in = sizeof(context);
+    if (bpf(BPF_PROG_TEST_RUN, &attr) < 0)
+        return err_errno(err, errno, "run a BPF program");
+    return attr.test.retval ? err_set(err, ERR_IO, "a BPF program has failed") : 0;
+}
+
 int ebpf_map_create(enum bpf_map_type type, const char *name, uint32_t key_bytes,
                     uint32_t value_bytes, uint32_t entries, struct err *err)
 {

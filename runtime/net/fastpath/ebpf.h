@@ -77,6 +77,10 @@ bool ebpf_kernel_is_at_least(const char *release);
 int ebpf_program_load(const struct ebpf_code *c, const char *name, struct ebpf_program *ret,
                       struct err *err);
 
+/* Run the program @fd once on the Ethernet @frame of @len bytes, with @argument in cb[0]. Fails
+ * unless the program returns 0. */
+int ebpf_program_run(int fd, const void *frame, size_t len, uint32_t argument, struct err *err);
+
 /* Create a map. A hash map allocates its entries on demand. Returns a descriptor, or a negative
  * error code. */
 int ebpf_map_create(enum bpf_map_type type, const char *name, uint32_t key_bytes,

@@ -33,8 +33,7 @@ struct group {
     uint16_t mesh_port;
 };
 
-/* The path of the program as a new string; NULL: it is not installed. */
-static char *find_program(struct iptables_kind kind)
+char *iptables_program(struct iptables_kind kind)
 {
     static const char *const folders[] = {"/usr/sbin", "/sbin", "/usr/local/sbin", "/usr/bin"};
     const char *const kinds[] = {kind.legacy ? "-legacy" : "-nft", ""};
@@ -289,7 +288,7 @@ static void judge_link(const struct filter_table *table, const struct group *gro
 /* Others may change the table between our listing and our commit, so look until it is right. */
 static int sync_group(struct iptables_kind kind, const struct group *group, struct err *err)
 {
-    cleanup_free char *program = find_program(kind);
+    cleanup_free char *program = iptables_program(kind);
     struct err failure;
     int rc = 0;
     if (!program && (group->plan || group->mesh_port))

@@ -39,6 +39,9 @@ struct iptables_report {
     bool unfinished;    /* another call is needed later, even if the table does not change */
 };
 
+/* Return the path of the program, which the caller frees, or NULL if it is not installed. */
+char *iptables_program(struct iptables_kind kind);
+
 /* Put our rules in their place in the chains of the table "filter" that drop by default or have
  * Docker's rules, and update @report. Returns ERR_UNSUPPORTED if iptables is not installed. If
  * nothing is to be changed, the call runs only one process. */

@@ -171,6 +171,11 @@ int iptables_legacy_close(struct err *err)
     return rc;
 }
 
+bool iptables_legacy_is_used(void)
+{
+    return has_filter(false);
+}
+
 bool iptables_legacy_guards_port(void)
 {
     bool input;

@@ -188,6 +188,9 @@ void nft_reject(struct nftnl_rule *rule, uint32_t type, uint8_t code);
 /* Send a copy of the packet to the nfnetlink_log @group. */
 void nft_copy_to_group(struct nftnl_rule *rule, uint16_t group);
 
+/* Have the kernel report each chain that the packet passes from here on. */
+void nft_trace(struct nftnl_rule *rule);
+
 /* NF_ACCEPT, NF_DROP, or NFT_JUMP with a chain. */
 void nft_verdict(struct nftnl_rule *rule, int verdict, const char *chain);
 

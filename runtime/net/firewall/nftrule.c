@@ -153,6 +153,15 @@ void nft_set_mark(struct nftnl_rule *rule, uint32_t reg)
     nftnl_expr_set_u32(expr, NFTNL_EXPR_META_SREG, reg);
 }
 
+void nft_trace(struct nftnl_rule *rule)
+{
+    const uint8_t on = 1;
+    nft_immediate(rule, NFT_REG_1, &on, sizeof(on));
+    struct nftnl_expr *expr = add(rule, "meta");
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_META_KEY, NFT_META_NFTRACE);
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_META_SREG, NFT_REG_1);
+}
+
 void nft_set_ct_mark(struct nftnl_rule *rule, uint32_t reg)
 {
     struct nftnl_expr *expr = add(rule, "ct");

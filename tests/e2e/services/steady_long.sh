@@ -43,6 +43,11 @@ for target in "${targets[@]}"; do
 done
 python3 "$top/tests/e2e/lib/ingress/steady.py" "$LAB_RUN/enough" "${targets[@]}" >"$LAB_RUN/requests" &
 client=$!
+until [ -e "$LAB_RUN/enough" ] || [ ! -d "$LAB_RUN" ]; do
+    w 2 status --json | jq -c '[.findings[] | select(.reason == "probe_failed" and .level != "note")]'
+    sleep 2
+done >"$LAB_RUN/alarms" &
+watcher=$!
 end=$((SECONDS + 60 * ${MINUTES:-60}))
 while [ $SECONDS -lt $end ]; do
     round=$((round + 1))
@@ -51,6 +56,7 @@ while [ $SECONDS -lt $end ]; do
     test_case "round $round, $(date -u +%T): an update" update
 done
 touch "$LAB_RUN/enough"
-wait $client
+wait $client $watcher
+test_case "no probe has raised an alarm in $(wc -l <"$LAB_RUN/alarms") reports" outputs "[]" sort -u "$LAB_RUN/alarms"
 test_case "$(tail -1 "$LAB_RUN/requests")" none_failed
 finish

@@ -10,6 +10,7 @@
 #include "node/network/dns/dns.h"
 #include "node/network/ingress/haproxy.h"
 #include "node/network/ingress/haproxy_sync.h"
+#include "node/network/probe/prober.h"
 #include "node/task/health/port_check.h"
 #include "node/task/network/netpaths.h"
 #include "runtime/common/internal.h"
@@ -255,6 +256,11 @@ void portcheck_run(struct daemon *d, const struct node *nodes, size_t n, portche
 {
     (void)d, (void)nodes, (void)n;
     cb(arg, (const char *[]){NULL}, 0);
+}
+
+void prober_start(struct daemon *d)
+{
+    (void)d;
 }
 
 /* Programs find each other without a name server. */

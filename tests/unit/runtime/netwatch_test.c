@@ -98,7 +98,7 @@ static void test_rules_and_settings_of_others_are_reported(void **state)
 {
     (void)state;
     netwatch_read(watch);
-    shell("ip link add a type veth peer name b");
+    shell("ip link add one type veth peer name two");
     assert_int_equal(netwatch_read(watch), NETWATCH_NONE);
     shell("ip rule add pref 5270 lookup 52");
     assert_int_equal(netwatch_read(watch), NETWATCH_REPAIR);

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * fib - ask the kernel how it would route an IPv4 packet, as "ip route get" does. Nothing is sent.
+ */
+#ifndef WHERRY_RUNTIME_NET_PROBE_FIB_H
+#define WHERRY_RUNTIME_NET_PROBE_FIB_H
+
+#include <netinet/in.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+struct netlink;
+
+/* All fields but @to may be zero. */
+struct fib_query {
+    struct in_addr to, from;
+    uint32_t in;  /* the index of the link on which it has arrived */
+    uint32_t out; /* consider only routes over this link */
+    uint32_t mark;
+};
+
+struct fib_route {
+    uint32_t out; /* the index of its link; 0: the packet would be rejected */
+    uint32_t table;
+    bool is_unicast; /* it leads to another host */
+    bool has_gateway;
+};
+
+/* Return the route for @query. */
+struct fib_route fib_lookup(struct netlink *nl, struct fib_query query);
+
+/* Return an address to which some table has a route over the link @index, or zero. */
+struct in_addr fib_find_destination(struct netlink *nl, uint32_t index);
+
+/* Return the priority of the first foreign routing rule that matches @query, and either rejects it
+ * or selects @table. With a @table of 0, any rule counts that names an address or a link. Returns
+ * -1 if there is none. */
+long fib_find_rule(struct netlink *nl, struct fib_query query, uint32_t table);
+
+#endif
