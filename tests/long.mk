@@ -8,7 +8,7 @@
 # Root and the packages of CI are enough for these.
 GROUP_namespaces = ci lint sim fuzz cluster network storage churn steady stories services runtime images git sleep tenants lxc
 # These also fetch outside programs or Debian systems, or are about such a program.
-GROUP_programs = backups apps docker ingress security kubernetes cri published ui machines macos docs release newest debian13 bare
+GROUP_programs = backups apps docker profiles ingress security kubernetes cri published ui machines macos docs release newest debian13 bare
 # These run guests in QEMU.
 GROUP_guests = kernel kubeadm vm drbd power-cuts boot server os
 GROUPS = namespaces programs guests
@@ -46,6 +46,7 @@ TEST_PACKAGES += containernetworking-plugins $(CRIU_PACKAGE)
 LONG_backups = $(wildcard tests/e2e/backups/*_long.sh) $(call scripts,e2e/backups/disaster e2e/backups/restore)
 TEST_PACKAGES += vde-switch
 LONG_network = $(wildcard tests/e2e/mesh/*_long.sh) tests/e2e/network/probes.sh
+LONG_profiles = $(call scripts,e2e/network/profiles)
 LONG_docker = $(call scripts,e2e/docker/differential_commands e2e/docker/differential_compose)
 LONG_ui = $(call scripts,e2e/web/ui) $(wildcard tests/e2e/web/*_long.sh)
 LONG_vm = $(wildcard tests/e2e/vm/vm_*.sh)

@@ -7,12 +7,13 @@
 # profiles/NAME.sh names its source, and defines some of these functions. Each gets the number of a host.
 #
 #   NAME_apply      adds the routes, rules and settings, or starts the real program
+#   NAME_install    does what must precede the daemon, even if the profile is applied later
 #   NAME_surround   builds what is around the host, such as the other end of its VPN
 #   NAME_observe    prints what the host reaches, serves and blocks because of this profile
 #   NAME_address    prints the address that its node must use
 #   NAME_client     prints "HOST TARGET [SOURCE]": a client, the address that it calls, and the one that a task must see
 #
-# Only network/profiles.sh calls the last four. They may use network/surroundings.sh.
+# Only network/profiles.sh calls the last five, so a profile with NAME_install is not for LAB_PROFILES.
 
 LAB_PROFILES=${LAB_PROFILES-}
 profiles_dir=$top/tests/e2e/lib/profiles

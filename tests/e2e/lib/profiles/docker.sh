@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154
 #
 # The bridge and the IPv4 chains of an idle Docker, from integration/network/bridge/iptablesdoc in moby/moby.
 
@@ -28,4 +28,13 @@ docker_apply() {
         -A PREROUTING -m addrtype --dst-type LOCAL -j DOCKER
         -A OUTPUT ! -d 127.0.0.0/8 -m addrtype --dst-type LOCAL -j DOCKER
         -A POSTROUTING -s 172.17.0.0/16 ! -o docker0 -j MASQUERADE"
+}
+
+docker_surround() { host_behind "$1" "container$1" 172.17.0.2 docker0; }
+docker_client() { echo "container$1 172.17.0.1"; }
+
+docker_observe() {
+    reaches "$1" 172.17.0.2 22
+    reaches "container$1" "$outside" 22
+    misses "back$1" 172.17.0.2 22
 }

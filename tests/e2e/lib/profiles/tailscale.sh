@@ -33,3 +33,13 @@ tailscale_apply() {
     queue_iptables mangle "-I OUTPUT -m conntrack --ctstate NEW -m mark ! --mark 0/$bits -j CONNMARK --save-mark --mask $bits
         -I PREROUTING -m conntrack --ctstate ESTABLISHED,RELATED -m connmark ! --mark 0/$bits -j CONNMARK --restore-mark --mask $bits"
 }
+
+tailscale_surround() { hub_attach tailnet 100.80.0.200 "$1" tailscale0 "100.80.0.$1"; }
+
+tailscale_client() { echo "tailnet 100.80.0.$1 100.80.0.200"; }
+
+tailscale_observe() {
+    reaches tailnet "100.80.0.$1" 22
+    reaches "$1" 100.80.0.200 22
+    routes_to "$1" 100.100.100.100
+}
