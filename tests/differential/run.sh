@@ -64,7 +64,7 @@ select_target() {
     [ "$TARGET" != docker ] || DOCKER_HOST=unix://$LAB_RUN/docker.sock
     [ ! -e "/run/netns/$LAB-$host" ] || return 0
     if [ "$TARGET" = docker ]; then
-        host_net 2 && DOCKERD_CONFIG='{"features": {"cdi": true}}' dockerd_start 2 --cdi-spec-dir "$CDI_DIR" &&
+        LAB_PROFILES='' host_net 2 && DOCKERD_CONFIG='{"features": {"cdi": true}}' dockerd_start 2 --cdi-spec-dir "$CDI_DIR" &&
             engine_version=$(docker version -f '{{.Server.Version}}')
     else
         host_up 1 --cdi-spec-dir "$CDI_DIR" && cluster_form 1

@@ -15,6 +15,7 @@ case $RELEASE in
 0.11.0) commit=495361f previous_level=11 ;;
 *) echo "FAIL $name: unknown release '$RELEASE'"; exit 1 ;;
 esac
+[ "$previous_level" -ge 12 ] || LAB_PROFILES=${LAB_PROFILES:+${LAB_PROFILES/tailscale/}} # these do not work beside it
 previous=${WHERRY_PREVIOUS:-$top/build/previous/$commit}
 # shellcheck disable=SC2034
 current_level=$(sed -n 's/.* LEVEL_KNOWN = \([0-9]*\);.*/\1/p' "$top/store/feature_level_of_state.c")

@@ -151,6 +151,15 @@ add_criu() {
     add_modules tcp_diag udp_diag unix_diag netlink_diag af_packet_diag
 }
 
+# For the default profiles of the lab's hosts.
+add_iptables() {
+    local name
+    tools xtables-nft-multi
+    for name in ip{,6}tables{,-nft}{,-restore,-save}; do ln -s xtables-nft-multi "$root/usr/sbin/$name"; done
+    cp -a --parents /usr/lib/*/xtables "$root"
+    add_modules nft_compat xt_{addrtype,comment,connmark,conntrack,mark,tcpudp,MASQUERADE}
+}
+
 # The scripts of the end-to-end tests, with the tools and images that those of the network use.
 add_lab() {
     name=$LAB_IMAGE tests=("$build/tests/unit/runtime/wireguard_test")
@@ -159,6 +168,7 @@ add_lab() {
         ss tc bridge wg wireguard-go tcpdump iperf3 wrk pgrep taskset chattr mkfs.xfs
     ln -sf bash "$root/bin/sh" # busybox would run its own ip
     add_modules wireguard sch_ingress cls_bpf nf_conntrack_bridge xfs
+    add_iptables
     [ -z "${LAB_SLEEP:-}" ] || add_sleep
     [ -z "${LAB_CRI:-}" ] || add_cri
     [ -z "${LAB_CRIU:-}" ] || add_criu

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # wherry check-host: what a member needs, before there is one, each with what to do.
 . "$(dirname "$0")/../lib.sh"
+LAB_PROFILES= # each case adds what it is about
 
 begin check-host 0
 host_net 1

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The daemon is killed, stopped and started under running containers.
 . "$(dirname "$0")/../lib.sh"
+LAB_PROFILES=${LAB_PROFILES/docker/} # its bridge comes later
 
 begin daemon 1
 load busybox 1

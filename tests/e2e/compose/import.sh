@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # wherry import beside a real Docker on host 1: a Compose project, then a Swarm's stack.
 . "$(dirname "$0")/../lib.sh"
+LAB_PROFILES=${LAB_PROFILES/docker/} # the real one runs
 begin import 0
 # Only node 1 has this Docker's settings.
 mkdir "$LAB_RUN"/etc-{1,2}

@@ -19,7 +19,7 @@ write_hosts() { # write_hosts ADDRESS-OF-API
 start_world() {
     local address
     ip link del "$(lab_link 0)"
-    LAB_UNREACHABLE='' host_net 254 2>/dev/null
+    LAB_UNREACHABLE='' LAB_PROFILES='' host_net 254 2>/dev/null
     in_host 254 sysctl -qw net.ipv4.ip_forward=0 net.ipv6.conf.all.forwarding=0
     in_host 254 ip route flush default
     for address in $public $public2 $public3 $resolver $lan $lan2 $link_local $public6 $lan6; do

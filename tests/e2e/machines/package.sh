@@ -3,6 +3,7 @@
 # The package, as it is unpacked on another machine: what is in it, what it needs, and that it runs
 # from there, with its command a link. Then the archive, on a machine that has busybox and nothing else.
 . "$(dirname "$0")/../lib.sh"
+LAB_PROFILES=systemd # one node runs without iptables
 
 root=$(mktemp -d)
 version=$(sed -n 's/.*WHERRY_VERSION "\(.*\)"/\1/p' "$top/node/node.h")

@@ -4,6 +4,7 @@
 # The WireGuard device beside other firewalls, and the life of wireguard-go.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
+LAB_PROFILES=systemd # the firewalls come one by one
 . "$top/tests/e2e/lib/network/homes.sh"
 
 begin mesh-firewalls 2

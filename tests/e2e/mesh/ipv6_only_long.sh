@@ -4,6 +4,7 @@
 # shellcheck disable=SC2016 # programs for awk and for containers
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
+LAB_PROFILES=${LAB_PROFILES/docker/} # its bridge comes below
 # shellcheck source=tests/e2e/lib/network/families.sh
 . "$top/tests/e2e/lib/network/families.sh"
 begin ipv6only 0

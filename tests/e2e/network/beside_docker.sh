@@ -4,6 +4,7 @@
 # BACKEND=legacy runs Docker and the owner on iptables-legacy.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
+LAB_PROFILES=${LAB_PROFILES/docker/}
 . "$top/tests/e2e/lib/registries/dockerd.sh"
 begin beside-docker 2
 host_net 3

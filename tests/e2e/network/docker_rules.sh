@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Beside firewalls: Docker's rules, ufw, firewalld and others, which drop what they do not know.
 . "$(dirname "$0")/../lib.sh"
+LAB_PROFILES=systemd # the firewalls come one by one
 export DBUS_SYSTEM_BUS_ADDRESS=unix:path=/nonexistent # this machine's own firewalld is not asked
 begin foreign 2
 load busybox 1 2
@@ -27,18 +28,6 @@ by_port() { curl -fs -m 3 "http://$address:8080/" >/dev/null; }
 inside() { w 1 exec app.client timeout 3 wget -q -O /dev/null http://web/; }
 works() { by_port && inside; }
 broken() { ! by_port && ! inside; }
-# As dockerd does when it starts (28): it drops what is forwarded, but for its own.
-docker_rules() {
-    local t="in_host $1 iptables -w 5"
-    $t -P FORWARD DROP
-    $t -N DOCKER-USER && $t -N DOCKER-FORWARD
-    $t -N DOCKER && $t -A DOCKER ! -i docker0 -o docker0 -j DROP
-    $t -I FORWARD -j DOCKER-FORWARD
-    $t -I FORWARD -j DOCKER-USER
-    $t -A DOCKER-FORWARD -o docker0 -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
-    $t -A DOCKER-FORWARD -o docker0 -j DOCKER
-    $t -t nat -A POSTROUTING -s 172.17.0.0/16 ! -o docker0 -j MASQUERADE
-}
 opened() { [ "$(in_host "$1" iptables -S FORWARD | tail -4 | grep -c -- '--comment wherry -j ACCEPT')" = 4 ]; }
 
 test_case "deploy" w 1 deploy -f "$file"
@@ -82,7 +71,7 @@ in_host 2 nft 'flush chain inet shut in; add rule inet shut in udp dport 4789 dr
 test_case "a tunnel that is shut, too" wait_for 30 "the warning" unwell '^  n1, n2 +published ports on one node do not reach' 1
 in_host 2 nft delete table inet shut
 test_case "then all is well again" wait_for 30 "all is well" well 1
-for n in 1 2; do docker_rules $n; done
+for n in 1 2; do profiles_apply $n docker; done
 test_case "Docker's rules are there" in_host 1 iptables -S DOCKER-USER
 test_case "ours are put behind them" wait_for 30 "both" opened 1
 test_case "on each member" wait_for 30 "both" opened 2

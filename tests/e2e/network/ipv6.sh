@@ -3,7 +3,7 @@
 # IPv6 from a Compose file to a client on the LAN: names, addresses, ports, and nothing of it where
 # nobody asked for it. The rules themselves are network6.sh's.
 . "$(dirname "$0")/../lib.sh"
-begin ipv6 3
+LAB_ENCRYPT=${LAB_ENCRYPT:-on} begin ipv6 3
 load busybox 1 2 3
 load web 1 2 3
 w 1 cluster set rebalance=off >/dev/null

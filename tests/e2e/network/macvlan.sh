@@ -4,7 +4,7 @@
 # networks, names and published ports; the same after moves, kills and reboots.
 . "$(dirname "$0")/../lib.sh"
 
-begin macvlan 2
+LAB_ENCRYPT=${LAB_ENCRYPT:-on} begin macvlan 2
 load busybox 1 2
 load web 1 2
 w 1 cluster set rebalance=off >/dev/null

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Ports that processes of a machine hold: refused before something breaks, named, and never taken.
 . "$(dirname "$0")/../lib.sh"
-begin ports 2
+LAB_ENCRYPT=${LAB_ENCRYPT:-on} begin ports 2
 load web 1 2
 
 app() { # app PORT...

@@ -3,7 +3,7 @@
 # One address for a service: while its tasks come, go and move nobody notices. Ports of a task's own
 # machine, addresses that are asked for, networks that lead nowhere.
 . "$(dirname "$0")/../lib.sh"
-begin vip 3
+LAB_ENCRYPT=${LAB_ENCRYPT:-on} begin vip 3
 load busybox 1 2 3
 load web 1 2 3
 w 1 cluster set rebalance=off

@@ -4,7 +4,7 @@
 # it is killed, replaced, moved, or its machine is lost or boots again.
 . "$(dirname "$0")/../lib.sh"
 
-begin shared 3
+LAB_ENCRYPT=${LAB_ENCRYPT:-on} begin shared 3
 load busybox 1 2 3
 load web 1 2 3
 w 1 cluster set rebalance=off >/dev/null

@@ -3,7 +3,7 @@
 # A network's subnet cannot take over the nodes' own addresses.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
-begin subnet 2
+LAB_ENCRYPT=${LAB_ENCRYPT:-on} begin subnet 2
 load busybox 1 2
 
 stack() { # stack SUBNET: prints the path of its Compose file

@@ -29,6 +29,7 @@ on() {
 laptop() { on 9 wherry "$@"; }
 
 machine_up() {
+    [ -z "${3:-}" ] || local LAB_PROFILES=systemd # a bare system has no iptables
     host_net "$1"
     mkdir -p "$LAB_RUN/$1" "$LAB_DATA/$1" "$LAB_DATA/home/$2"
     top=$top LAB_RUN=$LAB_RUN LAB_DATA=$LAB_DATA WHERRY=$WHERRY setsid nsenter --net="/run/netns/$LAB-$1" \

@@ -11,6 +11,7 @@
 # lab. Clients run on a host without a daemon. host_boot keeps the families.
 
 PREFIX6=2001:db8:6
+LAB_PROFILES=${LAB_PROFILES/tailscale/} # it would give every host an IPv4 address
 
 eval "ipv4_$(declare -f host_net)"
 
