@@ -9,7 +9,7 @@ host_net 2
 # All that a daemon changes of a machine's network, and must bring back.
 network_of() {
     in_host "$1" sh -c 'ip -d link; ip addr; ip route show table all; ip rule; ip neigh show nud permanent; nft list ruleset' |
-        grep -vE 'fe80::|^ff00::/8|valid_lft' | sed -E 's/(promiscuity|allmulti|minmtu|maxmtu) [0-9]+//g'
+        grep -vE 'fe80::|^ff00::/8|valid_lft' | sed -E 's/(promiscuity|allmulti|minmtu|maxmtu|packets|bytes|_timer) +[0-9.]+//g'
 }
 link_up() { ip -n "$LAB-$1" link show eth0 | grep -q 'state UP'; } # the kernel notes that a little later
 for n in 1 2; do wait_for 10 "the link" link_up $n; done

@@ -4,7 +4,9 @@
 # PROFILES="ROW..." picks rows, and ORDERS=before leaves out the runs in which Wherry comes first.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/e2e/lib/host_root.sh
 . "$top/tests/e2e/lib/host_root.sh"
+# shellcheck source=tests/e2e/lib/network/surroundings.sh
 . "$top/tests/e2e/lib/network/surroundings.sh"
 LAB_PROFILES=
 
@@ -49,13 +51,13 @@ observe() {
     local n
     for n in 1 2; do
         reaches 9 "$lan$n" 22
-        reaches $n "${lan}9" 22
-        reaches $n "$outside" 22
-        reaches $n "192.168.7$n.2" 22
+        reaches "$n" "${lan}9" 22
+        reaches "$n" "$outside" 22
+        reaches "$n" "192.168.7$n.2" 22
         tries 9 "$lan$n" 5432
         tries outside "$lan$n" 22
         tries 9 "192.168.7$n.2" 22 # whether it forwards between its links
-        profiles_call observe $n "${profiles[@]}"
+        profiles_call observe "$n" "${profiles[@]}"
     done | sort
 }
 
@@ -115,9 +117,9 @@ try_path() { # try_path WHAT PATTERN COMMAND...: prints a line if it fails
 broken_paths() {
     local n host target source protocol task=(w 1 exec app.client /caller)
     for n in 1 2; do
-        clients $n | while read -r host target source; do
+        clients "$n" | while read -r host target source; do
             for protocol in tcp udp; do
-                try_path "$protocol from $host through n$n" "${source:-.+}" in_host "$host" "$caller" $protocol "$target" $published
+                try_path "$protocol from $host through n$n" "${source:-.+}" in_host "$host" "$caller" "$protocol" "$target" "$published"
             done
             try_path "the site from $host through n$n" web \
                 in_host "$host" curl -fksS -m 3 --noproxy '*' --connect-to "::$(bracketed "$target"):" https://app.test/hostname
@@ -134,11 +136,16 @@ encryption_is() { # nodes without IPv4 always encrypt
         'length == 2 and all(.up and (.encrypted // false) == ($mode == "on" or ($lan | contains(":"))))'
 }
 
+is_well() { # but for a disk that is slow
+    prints "All is well" w 1 status || { [[ ${profiles[*]} == *sd_card* ]] &&
+        w 1 status --json | jq -e '.[0].findings | all(.level == "note" or .reason == "disk_slow")'; }
+}
+
 check_cluster() { # check_cluster ENCRYPTION
     w 1 network encrypt "$1" --detach >/dev/null
     test_case "encryption is $1" soon encryption_is "$1"
     test_case "with encryption $1, every path works" soon outputs "" broken_paths
-    test_case "status says that all is well" soon prints "All is well" w 1 status
+    test_case "status says that all is well" soon is_well
     test_case "the machines do what they did without Wherry" soon is_unchanged
 }
 
@@ -146,7 +153,7 @@ uninstall() {
     local n
     w 1 rm app || return 1
     for n in 1 2; do
-        daemon_stop $n && run_on $n "$WHERRY" uninstall --data "$LAB_DATA/$n" --run "$LAB_RUN/$n" --yes || return 1
+        daemon_stop "$n" && run_on "$n" "$WHERRY" uninstall --data "$LAB_DATA/$n" --run "$LAB_RUN/$n" --yes || return 1
     done
 }
 

@@ -115,10 +115,10 @@ back() { page 2 8080 / | grep -q 'from web'; }
 test_case "a flushed ruleset comes back" wait_for 30 "rules" back
 # A reload of what configures links takes away rules that it does not know: again and again.
 rounds=0
-ours() { in_host 2 ip rule | grep -c ^8700:; }
+ours() { in_host 2 ip -N rule | grep -c 'proto 87'; }
 all=$(ours)
 taken_away() { # one at a time: deleting until none is left would race with the daemon
-    [ "$(ours)" = "$all" ] && in_host 2 ip rule del pref 8700 || return 1
+    [ "$(ours)" = "$all" ] && in_host 2 ip rule del protocol 87 || return 1
     rounds=$((rounds + 1))
     [ $rounds = 10 ]
 }
