@@ -22,8 +22,9 @@
 
 #define CLAIM_GATEWAY "169.254.1.1"
 
-/* Probes pretend to come from this address, which is for documentation (RFC 5737). */
-#define CLAIM_PROBE_CLIENT "192.0.2.87"
+/* Probes pretend to come from these addresses, which are for documentation (RFC 5737, 3849). */
+#define CLAIM_PROBE_CLIENT  "192.0.2.87"
+#define CLAIM_PROBE_CLIENT6 "2001:db8::87"
 
 /* --- devices and nftables tables -------------------------------------------------------------- */
 

@@ -19,8 +19,6 @@
 #include "store/offsite/offsite_restores.h"
 #include "store/task/task_serving.h"
 
-#include <arpa/inet.h>
-
 enum {
     REPLY_MS = 250,
     PORTS_PER_SERVICE = 8,
@@ -35,8 +33,9 @@ struct surveyed_task {
     bool is_here;
     bool answers;  /* its node is reached, and a kernel answers for it even while it is frozen */
     bool is_plain; /* it also has no firewall or routes of its own, and has @address */
-    struct in_addr address;
+    struct in6_addr address;
     int64_t network_id;
+    bool has_ipv6;
 };
 
 struct surveyor {
@@ -56,7 +55,8 @@ struct survey_path *survey_find(const struct survey *survey, const struct survey
     for (size_t i = 0; i < survey->paths_n; i++) {
         struct survey_path *p = &survey->paths[i];
         if (p->probe.kind == path->probe.kind && p->probe.port == path->probe.port &&
-            p->probe.address.s_addr == path->probe.address.s_addr &&
+            p->probe.six == path->probe.six &&
+            netip_equal(&p->probe.address, &path->probe.address) &&
             str_equal(p->title, path->title))
             return p;
     }
@@ -87,7 +87,7 @@ static void add_path(struct surveyor *s, struct survey_path path)
         LIST_ADD(s->survey->paths) = path;
 }
 
-static struct path_probe probe_to(enum path_probe_kind kind, struct in_addr address, int64_t port)
+static struct path_probe probe_to(enum path_probe_kind kind, struct in6_addr address, int64_t port)
 {
     return (struct path_probe){.kind = kind, .address = address, .port = (uint16_t)port};
 }
@@ -98,7 +98,7 @@ static void add_node(struct surveyor *s, const struct node *node, const char *ow
 {
     struct daemon *d = s->daemon;
     const struct netpath *path = netsync_path(d->task->netsync, node->id);
-    struct path_peer peer = {(uint32_t)node->id, netname_peer_hop((uint32_t)node->id)};
+    struct path_peer peer = {(uint32_t)node->id, netip_from4(netname_peer_hop((uint32_t)node->id))};
     struct in6_addr address;
     if (!path || !path->up || path->ways[NETPROBE_TUNNEL].lost > 1 || node->status != NODE_UP)
         return;
@@ -107,7 +107,7 @@ static void add_node(struct surveyor *s, const struct node *node, const char *ow
     const bool has_address = hostport_parse(node->address, &address, NULL) && netip_is4(&address) &&
                              netip_to4(&address).s_addr != d->ip.s_addr;
     if (has_address)
-        peer.address = netip_to4(&address);
+        peer.address = address;
     LIST_ADD(s->survey->node.peers) = peer;
     /* The tunnel adapts to a link that loses large packets, but clients on that link do not. */
     if (has_address && path->mtu && *own_lan && str_equal(node->lan, own_lan))
@@ -123,7 +123,8 @@ static void add_nodes(struct surveyor *s)
     struct node *nodes;
     size_t n;
     store_get(s->daemon->store, TABLE_NODE, s->daemon->id, &own);
-    s->survey->node.address = s->daemon->ip;
+    s->survey->node.addresses[0] = netip_from4(s->daemon->ip);
+    s->survey->node.addresses[1] = s->daemon->ip6;
     s->survey->node.name = str_printf("%s.node", str_or_empty(own.name));
     store_list(s->daemon->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n; i++)
@@ -169,9 +170,10 @@ static bool find_task_address(const struct surveyor *s, struct surveyed_task *t)
         const struct task_address *a = &t->task->addresses[i];
         cleanup_of(network) struct network network = {0};
         t->network_id = a->network_id;
+        t->has_ipv6 = *str_or_empty(a->address6);
         if (store_get(s->daemon->store, TABLE_NETWORK, a->network_id, &network) == 0 &&
             !network.lan.on)
-            return inet_pton(AF_INET, str_or_empty(a->address), &t->address) == 1;
+            return netip_parse(str_or_empty(a->address), &t->address);
     }
     return false;
 }
@@ -255,9 +257,22 @@ static void add_tunnel_path(struct surveyor *s, const struct surveyed_task *t)
                     .title = str_printf("clients of other nodes cannot connect to %s", name)});
 }
 
+/* Many owners leave IPv6 closed on a node that has IPv4. */
+static void add_outside_path(struct surveyor *s, struct path_probe probe, const char *title,
+                             bool is_optional, bool has_ipv6)
+{
+    for (int six = 0; six <= has_ipv6; six++) {
+        probe.six = six;
+        add_path(s,
+                 (struct survey_path){.probe = probe,
+                                      .title = str_copy(title),
+                                      .is_optional = is_optional || (six && s->daemon->ip.s_addr)});
+    }
+}
+
 /* The port may lead to any of them. */
 static bool has_plain_backends(const struct surveyor *s, const struct service *service,
-                               const struct port_spec *port)
+                               const struct port_spec *port, bool six)
 {
     bool any = false;
     for (size_t i = 0; i < s->tasks_n; i++) {
@@ -266,7 +281,7 @@ static bool has_plain_backends(const struct surveyor *s, const struct service *s
             continue;
         if (!t->is_plain)
             return false;
-        any |= task_may_serve(t->task);
+        any |= task_may_serve(t->task) && (!six || t->has_ipv6);
     }
     return any;
 }
@@ -275,26 +290,25 @@ static void add_port_paths(struct surveyor *s, const struct service *service)
 {
     for (size_t i = 0, n = 0; i < service->spec.ports_n && n < PORTS_PER_SERVICE; i++) {
         const struct port_spec *port = &service->spec.ports[i];
-        struct in_addr address = {0};
-        if (port->protocol != PROTOCOL_TCP || !has_plain_backends(s, service, port) ||
-            (*str_or_empty(port->host_ip) && inet_pton(AF_INET, port->host_ip, &address) != 1))
+        struct in6_addr address = {0};
+        if (port->protocol != PROTOCOL_TCP || !has_plain_backends(s, service, port, false) ||
+            (*str_or_empty(port->host_ip) && !netip_parse(port->host_ip, &address)))
             continue;
-        const bool is_local = ntohl(address.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
-        add_path(s,
-                 (struct survey_path){
-                     .probe = probe_to(is_local ? PATH_NODE : PATH_PORT, address, port->published),
-                     .title = str_printf("clients cannot connect to %s.%s through port %" PRId64,
-                                         service->stack, service->name, port->published)});
+        const bool is_local = str_starts(str_or_empty(port->host_ip), "127.");
+        cleanup_free char *title =
+            str_printf("clients cannot connect to %s.%s through port %" PRId64, service->stack,
+                       service->name, port->published);
+        add_outside_path(s, probe_to(is_local ? PATH_NODE : PATH_PORT, address, port->published),
+                         title, false,
+                         !netip_is4(&address) && has_plain_backends(s, service, port, true));
         n++;
     }
 }
 
 static void add_ingress_path(struct surveyor *s, int port, bool is_optional)
 {
-    add_path(s, (struct survey_path){
-                    .probe = probe_to(PATH_INGRESS, (struct in_addr){0}, port),
-                    .title = str_printf("clients cannot connect to the ingress at port %d", port),
-                    .is_optional = is_optional});
+    cleanup_free char *title = str_printf("clients cannot connect to the ingress at port %d", port);
+    add_outside_path(s, probe_to(PATH_INGRESS, in6addr_any, port), title, is_optional, true);
 }
 
 static void add_backend_paths(struct surveyor *s, const struct service *service,
@@ -303,12 +317,12 @@ static void add_backend_paths(struct surveyor *s, const struct service *service,
     struct route_share share = {.service = service, .spec = route};
     route_find_tasks(s->daemon, &share);
     for (size_t i = 0; i < share.tasks_n; i++) {
-        struct in_addr address;
+        struct in6_addr address;
         size_t k = 0;
         while (k < s->tasks_n && s->tasks[k].task->id != share.tasks[i].id)
             k++;
         if (k == s->tasks_n || !s->tasks[k].answers ||
-            inet_pton(AF_INET, share.tasks[i].address, &address) != 1)
+            !netip_parse(share.tasks[i].address, &address))
             continue;
         cleanup_free char *name = title_of_task(s, &s->tasks[k]);
         add_path(

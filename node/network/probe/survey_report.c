@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "node/monitor/status/diagnose.h"
 
-#include <arpa/inet.h>
+#define OPEN_OR_ADMIT "open the port; if it is closed on purpose, admit the probes from "
 
 enum {
     LISTED_PORTS_MAX = 8,
@@ -51,15 +51,15 @@ enum path_severity survey_report_severity(const struct survey_path *path, int64_
 static void put_symptom(const struct survey_path *path, struct buf *out)
 {
     const struct path_result *r = &path->history.last;
-    char task[INET_ADDRSTRLEN];
+    char task[INET6_ADDRSTRLEN];
     if (r->outcome == ATTEMPT_STOPPED)
         buf_puts(out, "the probe does not get past this node");
     else if (r->outcome == ATTEMPT_MISROUTED)
         buf_puts(out, path->probe.kind == PATH_LOOKUP ? "another name server answers"
                                                       : "the probe is routed to the wrong link");
-    else if (r->task.s_addr)
+    else if (!netip_is_none(&r->task))
         buf_printf(out, "the probe is sent to %s, but no reply comes back",
-                   inet_ntop(AF_INET, &r->task, task, sizeof(task)));
+                   netip_text(&r->task, task));
     else
         buf_puts(out, "no reply comes back");
 }
@@ -70,6 +70,8 @@ static void put_failure(const struct survey_path *path, struct buf *out)
     buf_puts(out, path->title);
     if (*r->link && path->probe.kind != PATH_TUNNEL)
         buf_printf(out, " on %s", r->link);
+    if (path->probe.six)
+        buf_puts(out, " over IPv6");
     if (r->bytes)
         buf_printf(out, " with packets of %zu bytes, although small ones arrive", r->bytes);
     buf_puts(out, ": ");
@@ -87,13 +89,15 @@ static void put_closed(const struct survey *survey, const struct survey_path *pa
     size_t n = 0;
     for (size_t i = 0; i < survey->paths_n; i++) {
         const struct path_history *h = &survey->paths[i].history;
-        if (h->last.verdict == r->verdict && str_equal(h->last.link, r->link) &&
-            n++ < LISTED_PORTS_MAX)
+        if (survey->paths[i].probe.six == path->probe.six && h->last.verdict == r->verdict &&
+            str_equal(h->last.link, r->link) && n++ < LISTED_PORTS_MAX)
             buf_printf(&ports, "%s%u", n > 1 ? ", " : "", survey->paths[i].probe.port);
     }
     buf_printf(out, "%s clients can connect to port%s %s%s on %s",
                r->verdict == PATH_SOME_CLIENTS ? "only some" : "no", n > 1 ? "s" : "",
                str_or_empty(ports.data), n > LISTED_PORTS_MAX ? " and more" : "", r->link);
+    if (path->probe.six)
+        buf_puts(out, " over IPv6");
     if (r->verdict == PATH_OTHER_LINKS)
         buf_puts(out, ", only on other links");
     if (*r->cause)
@@ -108,8 +112,8 @@ static const char *advice_for(const struct survey_path *path, enum path_severity
     if (path->host)
         return "run 'wherry ingress renew' with that host name";
     if (r->verdict == PATH_CLOSED && !path->is_optional)
-        return "open the port; if it is closed on purpose, admit the probes "
-               "from " CLAIM_PROBE_CLIENT;
+        return path->probe.six ? OPEN_OR_ADMIT CLAIM_PROBE_CLIENT6
+                               : OPEN_OR_ADMIT CLAIM_PROBE_CLIENT;
     if (r->verdict != PATH_BROKEN)
         return "open the port; if you have closed it on purpose, this warning ends within an hour";
     if (*r->cause)

@@ -171,9 +171,9 @@ int iptables_legacy_close(struct err *err)
     return rc;
 }
 
-bool iptables_legacy_is_used(void)
+bool iptables_legacy_is_used(bool six)
 {
-    return has_filter(false);
+    return has_filter(six);
 }
 
 bool iptables_legacy_guards_port(void)

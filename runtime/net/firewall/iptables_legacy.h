@@ -47,7 +47,7 @@ int iptables_legacy_close(struct err *err);
 /* True if the IPv4 INPUT chain drops by default and no rule names the cluster port. */
 bool iptables_legacy_guards_port(void);
 
-/* Return true if there is a legacy table "filter" for IPv4. */
-bool iptables_legacy_is_used(void);
+/* Return true if there is a legacy table "filter" for IPv4, or with @six for IPv6. */
+bool iptables_legacy_is_used(bool six);
 
 #endif

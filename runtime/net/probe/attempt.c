@@ -23,11 +23,6 @@ static bool is_readable_by(int fd, int64_t deadline_ms)
            left_ms > -1000; /* a flood must not keep us here */
 }
 
-static size_t largest_packet(const struct syn_packet *reply, size_t mtu)
-{
-    return reply->mss ? MIN((size_t)reply->mss + SYN_HEADERS_BYTES, mtu) : 0;
-}
-
 /* --- packets that pretend to arrive ----------------------------------------------------------- */
 
 struct injection {
@@ -69,7 +64,7 @@ static void on_trapped(void *arg, const struct nflog_packet *packet)
         j->result.outcome = ATTEMPT_ARRIVED;
     else if (is_answered)
         j->result.outcome = leads_back(j, packet->out) ? ATTEMPT_ARRIVED : ATTEMPT_MISROUTED;
-    j->result.bytes_max = largest_packet(&seen, a->link->mtu);
+    j->result.bytes_max = MIN(seen.bytes_max, a->link->mtu);
 }
 
 static bool inject(const struct attempt_kit *kit, const struct attempt *a, bool reset)
@@ -87,7 +82,8 @@ static struct attempt_result attempt_arrival(const struct attempt_kit *kit, cons
         return (struct attempt_result){.outcome = ATTEMPT_SKIPPED};
     const int64_t sent_ms = clock_boot_ms();
     while (!j.is_over &&
-           is_readable_by(kit->log, sent_ms + (j.result.task.s_addr ? a->reply_ms : a->pass_ms)))
+           is_readable_by(kit->log,
+                          sent_ms + (j.result.outcome == ATTEMPT_LOST ? a->reply_ms : a->pass_ms)))
         nflog_read(kit->log, on_trapped, &j);
     if (j.needs_reset)
         inject(kit, a, true);
@@ -112,7 +108,7 @@ static int socket_in(const char *netns, int type, int protocol)
 static bool connect_to(int fd, const struct syn *syn)
 {
     const struct sockaddr_in to = {
-        .sin_family = AF_INET, .sin_addr = syn->to, .sin_port = htons(syn->to_port)};
+        .sin_family = AF_INET, .sin_addr = netip_to4(&syn->to), .sin_port = htons(syn->to_port)};
     return connect(fd, (const struct sockaddr *)&to, sizeof(to)) == 0;
 }
 
@@ -146,7 +142,7 @@ static struct attempt_result attempt_connection(const struct attempt *a)
         return (struct attempt_result){.outcome = ATTEMPT_STOPPED};
     getsockname(fd, (struct sockaddr *)&own, &(socklen_t){sizeof(own)});
     getsockopt(fd, IPPROTO_IP, IP_MTU, &mtu, &(socklen_t){sizeof(mtu)});
-    syn.from = own.sin_addr;
+    syn.from = netip_from4(own.sin_addr);
     if (send(fd, packet, syn_write(&syn, false, packet), 0) < 0)
         return (struct attempt_result){.outcome =
                                            errno == EMSGSIZE ? ATTEMPT_SKIPPED : ATTEMPT_STOPPED};
@@ -157,7 +153,7 @@ static struct attempt_result attempt_connection(const struct attempt *a)
         const struct syn_packet reply = syn_read(&syn, packet, (size_t)MAX(len, 0));
         if (reply.event == SYN_ACCEPTED || reply.event == SYN_REFUSED)
             return (struct attempt_result){ATTEMPT_ARRIVED, syn.to,
-                                           largest_packet(&reply, (size_t)mtu)};
+                                           MIN(reply.bytes_max, (size_t)mtu)};
     }
     return (struct attempt_result){.outcome = ATTEMPT_LOST, .task = syn.to};
 }
@@ -197,6 +193,8 @@ static enum attempt_outcome attempt_lookup(const struct attempt *a)
 
 struct attempt_result attempt_make(const struct attempt_kit *kit, const struct attempt *attempt)
 {
+    if (!attempt->link && !netip_is4(&attempt->syn.to))
+        return (struct attempt_result){.outcome = ATTEMPT_SKIPPED};
     if (attempt->lookup)
         return (struct attempt_result){.outcome = attempt_lookup(attempt)};
     return attempt->link ? attempt_arrival(kit, attempt) : attempt_connection(attempt);

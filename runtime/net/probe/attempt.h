@@ -27,7 +27,7 @@ struct attempt_kit {
 struct attempt {
     struct syn syn;
     /* If it is set, the packet pretends to arrive on this link. Otherwise it is really sent, from
-     * the address that routing chooses. */
+     * the address that routing chooses, and only over IPv4. */
     const struct netdev *link;
     uint32_t peer;      /* with the tunnel as @link, the node that it pretends to come through */
     bool ends_here;     /* with @link: a program of the node should accept it, and no task */
@@ -39,8 +39,8 @@ struct attempt {
 
 struct attempt_result {
     enum attempt_outcome outcome;
-    struct in_addr task; /* to which it was sent on, or zero */
-    size_t bytes_max;    /* the largest packet that the connection would have; 0: it was refused */
+    struct in6_addr task; /* to which it was sent on, or zero */
+    size_t bytes_max;     /* the largest packet that the connection would have; 0: it was refused */
 };
 
 /* Make @attempt, and return what became of it. A refusal by the task counts as an arrival. */

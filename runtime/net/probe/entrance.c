@@ -4,13 +4,8 @@
 #include "base/base.h"
 #include "runtime/net/probe/fib.h"
 
-#include <arpa/inet.h>
 #include <linux/rtnetlink.h>
 #include <net/if_arp.h>
-
-enum {
-    NEIGHBOR_BITS_MAX = 29,
-};
 
 enum entrance_rank {
     RANK_GATEWAY,
@@ -19,9 +14,11 @@ enum entrance_rank {
     RANK_NONE,
 };
 
-struct in_addr entrance_stranger(void)
+struct in6_addr entrance_stranger(bool six)
 {
-    return (struct in_addr){inet_addr(CLAIM_PROBE_CLIENT)};
+    struct in6_addr address;
+    check(netip_parse(six ? CLAIM_PROBE_CLIENT6 : CLAIM_PROBE_CLIENT, &address));
+    return address;
 }
 
 bool entrance_is_inward(const struct netdev *link)
@@ -29,67 +26,61 @@ bool entrance_is_inward(const struct netdev *link)
     return link && (str_equal(link->name, NETNAME_TUNNEL) || netname_is_port_name(link->name));
 }
 
-static enum entrance_rank rank_entrance(struct netlink *nl, const struct netdev *link,
-                                        const struct netaddress *address, struct in_addr own)
+static enum entrance_rank rank_entrance(struct netlink *nl, const struct entrance_search *search,
+                                        const struct netdev *link, const struct netaddress *address)
 {
-    if (!link || !link->up || !netip_is4(&address->address) ||
-        address->scope != RT_SCOPE_UNIVERSE ||
-        (link->type != ARPHRD_ETHER && link->type != ARPHRD_NONE))
+    const struct fib_query outward = {.to = entrance_stranger(search->six), .out = link->index};
+    if (!link->up || (link->type != ARPHRD_ETHER && link->type != ARPHRD_NONE) ||
+        netip_is4(&address->address) == search->six || address->scope != RT_SCOPE_UNIVERSE ||
+        address->flags & IFA_F_TENTATIVE ||
+        (!netip_is_none(&search->only) && !netip_equal(&address->address, &search->only)))
         return RANK_NONE;
-    if (fib_lookup(nl, (struct fib_query){.to = entrance_stranger(), .out = link->index})
-            .has_gateway)
+    if (fib_lookup(nl, outward).has_gateway)
         return RANK_GATEWAY;
-    if (netip_to4(&address->address).s_addr == own.s_addr)
+    if (netip_equal(&address->address, &search->own))
         return RANK_OWN;
     return str_equal(link->kind, "bridge") ? RANK_NONE : RANK_OTHER;
 }
 
-/* An address near the end of the subnet, but not the last one, which is often the router's. */
-static void add_neighbor_client(struct netlink *nl, const struct netaddress *address,
-                                struct entrance *e)
+/* Add @client if the node's packets to it leave by the link of @e, or with @anywhere by any link.
+ */
+static bool add_client(struct netlink *nl, struct entrance *e, struct in6_addr client,
+                       bool anywhere)
 {
-    const struct network_prefix subnet = netprefix_around(&address->address, address->length);
-    const struct in6_addr last = netprefix_last(&subnet);
-    for (uint32_t back = 2; back < 5 && netprefix_bits(&subnet) <= NEIGHBOR_BITS_MAX; back++) {
-        const struct in_addr client = {htonl(ntohl(netip_to4(&last).s_addr) - back)};
-        if (fib_lookup(nl, (struct fib_query){.to = client}).is_unicast) {
-            e->clients[e->clients_n++] = client;
-            return;
-        }
-    }
+    const struct fib_route back = fib_lookup(nl, (struct fib_query){.to = client});
+    if (netip_is_none(&client) || !back.is_unicast || (!anywhere && back.out != e->link->index))
+        return false;
+    e->clients[e->clients_n++] = client;
+    return true;
 }
 
 static struct entrance make_entrance(struct netlink *nl, const struct netdev *link,
                                      const struct netaddress *address)
 {
-    const struct fib_route back = fib_lookup(nl, (struct fib_query){.to = entrance_stranger()});
-    struct entrance e = {.link = link, .address = netip_to4(&address->address)};
-    if (back.is_unicast && back.out == link->index)
-        e.clients[e.clients_n++] = entrance_stranger();
-    add_neighbor_client(nl, address, &e);
-    if (e.clients_n == 0) { /* a VPN's link may have no subnet, but routes to its peers */
-        e.clients[0] = fib_find_destination(nl, link->index);
-        e.clients_n = fib_lookup(nl, (struct fib_query){.to = e.clients[0]}).out == link->index;
-    }
-    if (e.clients_n > 0 && back.is_unicast && back.out != link->index)
-        e.clients[e.clients_n++] = entrance_stranger();
+    const bool six = !netip_is4(&address->address);
+    const struct network_prefix subnet = netprefix_around(&address->address, address->length);
+    struct entrance e = {.link = link, .address = address->address};
+    e.is_public = add_client(nl, &e, entrance_stranger(six), false);
+    add_client(nl, &e, fib_address_in(&subnet), true);
+    if (e.clients_n == 0) /* a VPN's link may have no subnet, but routes to its peers */
+        add_client(nl, &e, fib_find_destination(nl, link->index, six), false);
+    if (e.clients_n > 0 && !e.is_public)
+        add_client(nl, &e, entrance_stranger(six), true);
     return e;
 }
 
-size_t entrances_find(struct netlink *nl, const struct netdevs *devs,
-                      const struct netaddresses *addresses, struct in_addr own, struct in_addr only,
+size_t entrances_find(struct netlink *nl, const struct entrance_search *search,
                       struct entrance out[ENTRANCES_MAX])
 {
     size_t n = 0;
     for (enum entrance_rank rank = RANK_GATEWAY; rank < RANK_NONE; rank++) {
-        for (size_t i = 0; i < addresses->n && n < ENTRANCES_MAX; i++) {
-            const struct netaddress *address = &addresses->list[i];
-            const struct netdev *link = netdevs_by_index(devs, address->index);
-            const struct in6_addr wanted = netip_from4(only);
-            bool skip = only.s_addr && !netip_equal(&address->address, &wanted);
+        for (size_t i = 0; i < search->addresses->n && n < ENTRANCES_MAX; i++) {
+            const struct netaddress *address = &search->addresses->list[i];
+            const struct netdev *link = netdevs_by_index(search->devs, address->index);
+            bool is_known = false;
             for (size_t k = 0; k < n; k++)
-                skip |= out[k].link == link;
-            if (skip || !link || rank_entrance(nl, link, address, own) != rank)
+                is_known |= out[k].link == link;
+            if (is_known || !link || rank_entrance(nl, search, link, address) != rank)
                 continue;
             out[n] = make_entrance(nl, link, address);
             n += out[n].clients_n > 0;

@@ -13,21 +13,28 @@ enum {
 
 struct entrance {
     const struct netdev *link;
-    struct in_addr address;    /* the node's on that link */
-    struct in_addr clients[2]; /* a stranger and a neighbor, the more typical one first */
+    struct in6_addr address;    /* the node's on that link */
+    struct in6_addr clients[2]; /* a stranger and a neighbor, the more typical one first */
     size_t clients_n;
+    bool is_public; /* the route to strangers leads over it */
 };
 
-/* Find the entrances among @devs, and return their number. The first is the one with the default
- * route, or else the one with the node's address @own. Other bridges, such as Docker's, do not
- * count. If @only is not zero, find only the link that has this address. @out borrows from @devs.
- */
-size_t entrances_find(struct netlink *nl, const struct netdevs *devs,
-                      const struct netaddresses *addresses, struct in_addr own, struct in_addr only,
+struct entrance_search {
+    const struct netdevs *devs;
+    const struct netaddresses *addresses;
+    bool six;             /* find those for IPv6 */
+    struct in6_addr own;  /* the node's address */
+    struct in6_addr only; /* if it is not zero, find only the link that has this address */
+};
+
+/* Find the entrances, and return their number. The first is the one with the default route, or else
+ * the one with the node's address. Other bridges, such as Docker's, do not count. @out borrows from
+ * search->devs. */
+size_t entrances_find(struct netlink *nl, const struct entrance_search *search,
                       struct entrance out[ENTRANCES_MAX]);
 
-/* Return CLAIM_PROBE_CLIENT. */
-struct in_addr entrance_stranger(void);
+/* Return CLAIM_PROBE_CLIENT, or with @six CLAIM_PROBE_CLIENT6. */
+struct in6_addr entrance_stranger(bool six);
 
 /* Return true if @link, which may be NULL, leads to tasks. */
 bool entrance_is_inward(const struct netdev *link);

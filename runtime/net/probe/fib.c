@@ -23,18 +23,34 @@ static void on_fib_route(const struct nlmsghdr *msg, void *arg)
                                                   .has_gateway = attrs[RTA_GATEWAY] != NULL};
 }
 
+static uint8_t family_of(const struct in6_addr *address)
+{
+    return netip_is4(address) ? AF_INET : AF_INET6;
+}
+
+/* A missing @first address stands for all addresses. */
+static struct network_prefix read_prefix(uint8_t family, const struct nlattr *first, uint8_t bits)
+{
+    struct network_prefix prefix = netprefix_all(family == AF_INET6);
+    netlink_address(first, &prefix.address);
+    prefix.length += bits;
+    return prefix;
+}
+
 struct fib_route fib_lookup(struct netlink *nl, struct fib_query query)
 {
-    const struct rtmsg info = {.rtm_family = AF_INET,
-                               .rtm_dst_len = 32,
-                               .rtm_src_len = 32,
-                               .rtm_flags = RTM_F_LOOKUP_TABLE};
+    const bool six = !netip_is4(&query.to);
+    const struct rtmsg info = {.rtm_family = family_of(&query.to),
+                               .rtm_dst_len = six ? 128 : 32,
+                               .rtm_src_len = six ? 128 : 32,
+                               .rtm_flags = six ? 0 : RTM_F_LOOKUP_TABLE};
     struct fib_route route = {0};
     struct err rejected;
     struct nlmsghdr *msg = netlink_dump(nl, RTM_GETROUTE, &info, sizeof(info));
     msg->nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK;
-    mnl_attr_put_u32(msg, RTA_DST, query.to.s_addr);
-    mnl_attr_put_u32(msg, RTA_SRC, query.from.s_addr);
+    netlink_put_address(msg, RTA_DST, &query.to);
+    if (!netip_is_none(&query.from))
+        netlink_put_address(msg, RTA_SRC, &query.from);
     mnl_attr_put_u32(msg, RTA_IIF, query.in);
     mnl_attr_put_u32(msg, RTA_OIF, query.out);
     mnl_attr_put_u32(msg, RTA_MARK, query.mark);
@@ -42,24 +58,33 @@ struct fib_route fib_lookup(struct netlink *nl, struct fib_query query)
     return route;
 }
 
+struct in6_addr fib_address_in(const struct network_prefix *subnet)
+{
+    struct in6_addr address = netprefix_last(subnet);
+    if (subnet->length <= NETIP_BITS - 2)
+        address.s6_addr[15] -= 2;
+    return address;
+}
+
 static void on_fib_destination(const struct nlmsghdr *msg, void *arg)
 {
-    struct in_addr *found = arg;
+    struct in6_addr *found = arg;
     const struct nlattr *attrs[RTA_DST + 1];
-    if (!msg || found->s_addr || mnl_nlmsg_get_payload_len(msg) < sizeof(struct rtmsg))
+    if (!msg || !netip_is_none(found) || mnl_nlmsg_get_payload_len(msg) < sizeof(struct rtmsg))
         return;
     const struct rtmsg *info = mnl_nlmsg_get_payload(msg);
     netlink_attributes(msg, sizeof(*info), attrs, RTA_DST);
-    const uint32_t first = ntohl(netlink_u32(attrs[RTA_DST]));
-    if (first && first < INADDR_UNSPEC_GROUP) /* in a subnet, take an address near its end */
-        found->s_addr =
-            htonl(info->rtm_dst_len < 30 ? (first | UINT32_MAX >> info->rtm_dst_len) - 2 : first);
+    const struct network_prefix to =
+        read_prefix(info->rtm_family, attrs[RTA_DST], info->rtm_dst_len);
+    const struct in6_addr address = fib_address_in(&to);
+    if (info->rtm_dst_len > 1 && !IN6_IS_ADDR_LINKLOCAL(&address))
+        *found = address;
 }
 
-struct in_addr fib_find_destination(struct netlink *nl, uint32_t index)
+struct in6_addr fib_find_destination(struct netlink *nl, uint32_t index, bool six)
 {
-    const struct rtmsg filter = {.rtm_family = AF_INET, .rtm_type = RTN_UNICAST};
-    struct in_addr found = {0};
+    const struct rtmsg filter = {.rtm_family = six ? AF_INET6 : AF_INET, .rtm_type = RTN_UNICAST};
+    struct in6_addr found = {0};
     struct err failed;
     mnl_attr_put_u32(netlink_dump(nl, RTM_GETROUTE, &filter, sizeof(filter)), RTA_OIF, index);
     netlink_dump_run(nl, on_fib_destination, &found, &failed);
@@ -73,12 +98,6 @@ struct fib_search {
     long priority;
 };
 
-static bool is_in_prefix(struct in_addr address, const struct nlattr *first, unsigned bits)
-{
-    return bits == 0 ||
-           (bits <= 32 && ntohl(address.s_addr ^ netlink_u32(first)) >> (32 - bits) == 0);
-}
-
 static void on_fib_rule(const struct nlmsghdr *msg, void *arg)
 {
     struct fib_search *s = arg;
@@ -89,9 +108,11 @@ static void on_fib_rule(const struct nlmsghdr *msg, void *arg)
     const struct fib_rule_hdr *rule = mnl_nlmsg_get_payload(msg);
     netlink_attributes(msg, sizeof(*rule), attrs, FRA_PROTOCOL);
     netlink_bytes(attrs[FRA_PROTOCOL], &protocol, sizeof(protocol));
+    const struct network_prefix from = read_prefix(rule->family, attrs[FRA_SRC], rule->src_len);
+    const struct network_prefix to = read_prefix(rule->family, attrs[FRA_DST], rule->dst_len);
     const bool matches =
-        is_in_prefix(s->query.from, attrs[FRA_SRC], rule->src_len) &&
-        is_in_prefix(s->query.to, attrs[FRA_DST], rule->dst_len) &&
+        (!rule->src_len || netprefix_contains(&from, &s->query.from)) &&
+        netprefix_contains(&to, &s->query.to) &&
         (!attrs[FRA_IIFNAME] || str_equal(mnl_attr_get_str(attrs[FRA_IIFNAME]), s->in)) &&
         !((s->query.mark ^ netlink_u32(attrs[FRA_FWMARK])) & netlink_u32(attrs[FRA_FWMASK]));
     if (protocol == CLAIM_PROTOCOL || protocol == RTPROT_KERNEL ||
@@ -105,7 +126,7 @@ static void on_fib_rule(const struct nlmsghdr *msg, void *arg)
 
 long fib_find_rule(struct netlink *nl, struct fib_query query, uint32_t table)
 {
-    const struct fib_rule_hdr info = {.family = AF_INET};
+    const struct fib_rule_hdr info = {.family = family_of(&query.to)};
     struct fib_search search = {.query = query, .in = "lo", .table = table, .priority = -1};
     struct err failed;
     if (query.in)

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * fib - ask the kernel how it would route an IPv4 packet, as "ip route get" does. Nothing is sent.
+ * fib - ask the kernel how it would route a packet, as "ip route get" does. Nothing is sent.
  */
 #ifndef WHERRY_RUNTIME_NET_PROBE_FIB_H
 #define WHERRY_RUNTIME_NET_PROBE_FIB_H
 
-#include <netinet/in.h>
+#include "base/net/netip.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -13,7 +14,7 @@ struct netlink;
 
 /* All fields but @to may be zero. */
 struct fib_query {
-    struct in_addr to, from;
+    struct in6_addr to, from;
     uint32_t in;  /* the index of the link on which it has arrived */
     uint32_t out; /* consider only routes over this link */
     uint32_t mark;
@@ -29,8 +30,11 @@ struct fib_route {
 /* Return the route for @query. */
 struct fib_route fib_lookup(struct netlink *nl, struct fib_query query);
 
+/* Return an address near the end of @subnet, but not the last one, which is often a router's. */
+struct in6_addr fib_address_in(const struct network_prefix *subnet);
+
 /* Return an address to which some table has a route over the link @index, or zero. */
-struct in_addr fib_find_destination(struct netlink *nl, uint32_t index);
+struct in6_addr fib_find_destination(struct netlink *nl, uint32_t index, bool six);
 
 /* Return the priority of the first foreign routing rule that matches @query, and either rejects it
  * or selects @table. With a @table of 0, any rule counts that names an address or a link. Returns

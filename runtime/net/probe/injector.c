@@ -23,7 +23,8 @@ int injector_open(struct err *err)
 int injector_send(int fd, const struct netdev *link, uint32_t sender_id, const uint8_t *packet,
                   size_t len, struct err *err)
 {
-    struct ether_header header = {.ether_type = htons(ETHERTYPE_IP)};
+    struct ether_header header = {.ether_type =
+                                      htons(packet[0] >> 4 == 6 ? ETHERTYPE_IPV6 : ETHERTYPE_IP)};
     cleanup_buf struct buf frame = BUF_INIT;
     /* For other links the kernel removes the header again. Zeros are the MAC of the loopback
      * device, on which it runs the program. */

@@ -19,7 +19,7 @@ struct netdev;
  * an unprivileged container. */
 int injector_open(struct err *err);
 
-/* Make the IPv4 @packet of @len bytes arrive on @link. If the link has MACs, the sender has that of
+/* Make the IP @packet of @len bytes arrive on @link. If the link has MACs, the sender has that of
  * the tunnel device of the node @sender_id. */
 int injector_send(int fd, const struct netdev *link, uint32_t sender_id, const uint8_t *packet,
                   size_t len, struct err *err);

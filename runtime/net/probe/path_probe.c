@@ -31,8 +31,8 @@ struct path_probes {
     struct netdevs devs;
     struct netaddresses addresses;
     uint16_t last_port;
-    bool has_tried_trap, has_read_firewall;
-    struct rule_addresses named; /* by the firewall */
+    bool has_tried_trap, has_read_firewall[2];
+    struct rule_addresses named[2]; /* by the firewall, for IPv4 and IPv6 */
 };
 
 /* An attempt, and what became of it. */
@@ -83,14 +83,14 @@ void path_probes_clear(struct ruleset_memory *memory)
     ruleset_forget(memory);
 }
 
-static struct fib_route route_to(const struct path_probes *p, struct in_addr address)
+static struct fib_route route_to(const struct path_probes *p, struct in6_addr address)
 {
     return fib_lookup(p->kit.network.route, (struct fib_query){.to = address});
 }
 
 bool path_probes_have_default_route(const struct path_probes *p)
 {
-    return route_to(p, entrance_stranger()).out != 0;
+    return route_to(p, entrance_stranger(false)).out != 0;
 }
 
 /* Returns false if this kernel does not let packets be injected and trapped. */
@@ -186,12 +186,21 @@ static void conclude_with(struct path_probes *p, const struct path_probe *probe,
 
 /* --- clients ---------------------------------------------------------------------------------- */
 
+static const struct rule_addresses *named_addresses(struct path_probes *p, bool six)
+{
+    p->named[six].six = six;
+    if (!p->has_read_firewall[six])
+        rule_text_find_addresses(&p->named[six]);
+    p->has_read_firewall[six] = true;
+    return &p->named[six];
+}
+
 /* Nodes and containers are often let in where no client is. */
-static bool could_be_client(const struct path_probes *p, struct in_addr address)
+static bool could_be_client(const struct path_probes *p, struct in6_addr address)
 {
     const struct fib_route back = route_to(p, address);
     for (size_t i = 0; i < p->node->peers_n; i++)
-        if (p->node->peers[i].address.s_addr == address.s_addr)
+        if (netip_equal(&p->node->peers[i].address, &address))
             return false;
     return back.is_unicast && !entrance_is_inward(netdevs_by_index(&p->devs, back.out));
 }
@@ -205,18 +214,16 @@ static bool admits_others(struct path_probes *p, const struct entrance *e,
         return false;
     for (size_t i = 0; i < e->clients_n; i++) {
         attempt.syn.from = e->clients[i];
-        if (attempt.syn.from.s_addr != first->attempt.syn.from.s_addr &&
+        if (!netip_equal(&attempt.syn.from, &first->attempt.syn.from) &&
             try_times(p, attempt, 1).result.outcome == ATTEMPT_ARRIVED)
             return true;
     }
     if (first->result.outcome != ATTEMPT_STOPPED)
         return false;
-    if (!p->has_read_firewall)
-        rule_text_find_addresses(&p->named);
-    p->has_read_firewall = true;
+    const struct rule_addresses *named = named_addresses(p, !netip_is4(&attempt.syn.to));
     attempt.pass_ms = QUICK_PASS_MS;
-    for (size_t i = 0, lost = 0; i < p->named.n && lost < TRIES; i++) {
-        attempt.syn.from = p->named.list[i];
+    for (size_t i = 0, lost = 0; i < named->n && lost < TRIES; i++) {
+        attempt.syn.from = named->list[i];
         if (!could_be_client(p, attempt.syn.from))
             continue;
         const enum attempt_outcome outcome = try_times(p, attempt, 1).result.outcome;
@@ -245,8 +252,8 @@ static void run_tunnel(struct path_probes *p, const struct path_probe *probe,
     attempt.link = netdevs_by_name(&p->devs, NETNAME_TUNNEL);
     if (!attempt.link || p->node->peers_n == 0 || !set_trap(p))
         return;
-    const struct path_peer *peer = &p->node->peers[ntohl(probe->address.s_addr) % p->node->peers_n];
-    const struct entrance tunnel = {.clients = {peer->address, entrance_stranger()},
+    const struct path_peer *peer = &p->node->peers[probe->address.s6_addr[15] % p->node->peers_n];
+    const struct entrance tunnel = {.clients = {peer->address, entrance_stranger(false)},
                                     .clients_n = 2};
     attempt.peer = peer->id;
     attempt.syn.origin = SYN_TUNNEL;
@@ -268,8 +275,7 @@ static struct trial try_entrance(struct path_probes *p, const struct entrance *e
     attempt.syn.from = e->clients[0];
     attempt.syn.to = e->address;
     const struct trial first = try_sizes(p, attempt);
-    if (has_failed(&first) || e->clients_n < 2 ||
-        e->clients[0].s_addr != entrance_stranger().s_addr)
+    if (has_failed(&first) || e->clients_n < 2 || !e->is_public)
         return first;
     attempt.syn.from = e->clients[1];
     return try_times(p, attempt, TRIES);
@@ -294,8 +300,9 @@ static void run_outside(struct path_probes *p, const struct path_probe *probe,
                         struct attempt attempt, struct path_result *ret)
 {
     struct entrance entrances[ENTRANCES_MAX];
-    const size_t n = entrances_find(p->kit.network.route, &p->devs, &p->addresses, p->node->address,
-                                    probe->address, entrances);
+    const struct entrance_search search = {&p->devs, &p->addresses, probe->six,
+                                           p->node->addresses[probe->six], probe->address};
+    const size_t n = entrances_find(p->kit.network.route, &search, entrances);
     struct trial worst = {0};
     if (n > 0 && !set_trap(p)) { /* this still tests the way from the node on */
         attempt.syn.to = entrances[0].address;
@@ -338,7 +345,7 @@ void path_probe_run(struct path_probes *p, const struct path_probe *probe, struc
         break;
     case PATH_LOOKUP:
         attempt.lookup = p->node->name;
-        attempt.syn.to = netname_gateway();
+        attempt.syn.to = netip_from4(netname_gateway());
         attempt.syn.to_port = PORT_DNS;
         run_direct(p, probe, attempt, ret);
         break;

@@ -33,8 +33,8 @@ enum path_probe_kind {
 
 struct path_probe {
     enum path_probe_kind kind;
-    struct in_addr
-        address; /* of PATH_PORT and PATH_INGRESS: the only one that has the port, or zero */
+    bool six;                /* PATH_PORT and PATH_INGRESS can also be tested over IPv6 */
+    struct in6_addr address; /* for those, the only one that has the port, or zero */
     uint16_t port;
     const char *netns;   /* of the container */
     int reply_ms;        /* how long to wait for each reply */
@@ -58,18 +58,18 @@ struct path_result {
     bool was_open; /* @link is one of the probe's @open_links */
     char link[NETNAME_NAME];
     enum attempt_outcome outcome;
-    size_t bytes;        /* if not 0, only a packet of this size failed */
-    struct in_addr task; /* to which it was sent on, or zero */
-    char cause[320];     /* a clause, or "" */
+    size_t bytes;         /* if not 0, only a packet of this size failed */
+    struct in6_addr task; /* to which it was sent on, or zero */
+    char cause[320];      /* a clause, or "" */
 };
 
 /* What probes need to know about this node. */
 struct path_node {
-    struct in_addr address; /* zero if it has no IPv4 */
-    char *name;             /* a name that only the cluster's name server knows */
+    struct in6_addr addresses[2]; /* for IPv4 and IPv6 */
+    char *name;                   /* a name that only the cluster's name server knows */
     struct path_peer {
         uint32_t id;
-        struct in_addr address; /* from which it connects to tasks */
+        struct in6_addr address; /* from which it connects to tasks */
     } * peers;
     size_t peers_n;
 };

@@ -68,14 +68,15 @@ static bool describe_as_iptables(struct netlink *nl, const struct rule_place *pl
     mnl_attr_put_strz(msg, NFTA_RULE_CHAIN, place->chain);
     if (netlink_dump_run(nl, on_listed_rule, &search, &failed) < 0 || search.number == 0)
         return false;
-    cleanup_free char *program = iptables_program((struct iptables_kind){0});
+    const bool six = place->family == NFPROTO_IPV6;
+    cleanup_free char *program = iptables_program((struct iptables_kind){.six = six});
     cleanup_free char *number = str_printf("%zu", search.number);
     cleanup_free char *text = tool_output(
         (const char *[]){program, "-t", place->table, "-S", place->chain, number, NULL});
     const char *rule = strstr(text, "-A ");
     if (!rule)
         return false;
-    buf_puts(out, "the iptables rule '");
+    buf_printf(out, "the %s rule '", six ? "ip6tables" : "iptables");
     if (!str_equal(place->table, "filter"))
         buf_printf(out, "-t %s ", place->table);
     buf_printf(out, "%.*s'", (int)strcspn(rule, "\n"), rule);
@@ -98,10 +99,12 @@ static void describe_as_nft(const char *family, const struct rule_place *place, 
 
 void rule_text_describe(struct netlink *nl, const struct rule_place *place, struct buf *out)
 {
-    const char *family = place->family == NFPROTO_IPV4 ? "ip" : "inet";
+    const char *family = place->family == NFPROTO_IPV4   ? "ip"
+                         : place->family == NFPROTO_IPV6 ? "ip6"
+                                                         : "inet";
     if (place->handle == 0)
         buf_puts(out, "the policy");
-    else if (place->family == NFPROTO_IPV4 && describe_as_iptables(nl, place, out))
+    else if (place->family != NFPROTO_INET && describe_as_iptables(nl, place, out))
         return;
     else
         describe_as_nft(family, place, out);
@@ -112,14 +115,15 @@ void rule_text_describe(struct netlink *nl, const struct rule_place *place, stru
 
 static bool add_rule_address(char *word, struct rule_addresses *to)
 {
-    struct in_addr address;
+    struct in6_addr address;
     const char *first = strsep(&word, "/");
-    if (inet_pton(AF_INET, first, &address) != 1)
+    if (!netip_parse(first, &address) || netip_is4(&address) == to->six ||
+        IN6_IS_ADDR_LINKLOCAL(&address))
         return false;
-    if (word && strtol(word, NULL, 10) < 31)
-        address.s_addr |= htonl(2); /* not the router */
+    if (word && strtol(word, NULL, 10) < (to->six ? 127 : 31))
+        address.s6_addr[15] |= 2; /* not the router */
     for (size_t i = 0; i < to->n; i++)
-        if (to->list[i].s_addr == address.s_addr)
+        if (netip_equal(&to->list[i], &address))
             return true;
     if (to->n < ARRAY_SIZE(to->list))
         to->list[to->n++] = address;
@@ -151,10 +155,12 @@ void rule_text_parse_addresses(const char *text, struct rule_addresses *to)
 
 void rule_text_find_addresses(struct rule_addresses *to)
 {
-    cleanup_free char *current = iptables_program((struct iptables_kind){0});
+    cleanup_free char *current = iptables_program((struct iptables_kind){.six = to->six});
     /* Asking for a legacy table would create it. */
     cleanup_free char *legacy =
-        iptables_legacy_is_used() ? iptables_program((struct iptables_kind){.legacy = true}) : NULL;
+        iptables_legacy_is_used(to->six)
+            ? iptables_program((struct iptables_kind){.legacy = true, .six = to->six})
+            : NULL;
     const char *const commands[][4] = {{current, "-S"},
                                        {legacy, "-w", "-S"},
                                        {IPSET_PROGRAM, "save"},

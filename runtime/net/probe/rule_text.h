@@ -7,7 +7,8 @@
 #ifndef WHERRY_RUNTIME_NET_PROBE_RULE_TEXT_H
 #define WHERRY_RUNTIME_NET_PROBE_RULE_TEXT_H
 
-#include <netinet/in.h>
+#include "base/net/netip.h"
+
 #include <stddef.h>
 #include <stdint.h>
 
@@ -27,7 +28,8 @@ struct rule_place {
 };
 
 struct rule_addresses {
-    struct in_addr list[RULE_TEXT_ADDRESSES_MAX];
+    bool six; /* the caller sets this to collect IPv6 addresses, and no others */
+    struct in6_addr list[RULE_TEXT_ADDRESSES_MAX];
     size_t n;
 };
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * syn - the packets of a probe: the first one of a TCP connection over IPv4, and the replies to it.
+ * syn - the packets of a probe: the first one of a TCP connection, and the replies to it.
  *
  * The handshake is never completed, so only the kernel at the other end sees the connection. A
  * probe has a fixed sequence number and window, by which rules and filters know it. Pure.
@@ -8,7 +8,8 @@
 #ifndef WHERRY_RUNTIME_NET_PROBE_SYN_H
 #define WHERRY_RUNTIME_NET_PROBE_SYN_H
 
-#include <netinet/in.h>
+#include "base/net/netip.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -27,7 +28,7 @@ enum syn_origin {
 enum {
     SYN_WINDOW = 87,
     SYN_FIRST_PORT = 0xf000, /* probes come from this port and those above it */
-    SYN_HEADERS_BYTES = 40,  /* of IPv4 and TCP, without options */
+
     SYN_BYTES_MAX = 1500,
     /* Offsets in the TCP header. */
     SYN_SEQ_AT = 4,
@@ -38,7 +39,7 @@ enum {
 
 struct syn {
     enum syn_origin origin;
-    struct in_addr from, to;
+    struct in6_addr from, to;
     uint16_t from_port, to_port;
     size_t bytes; /* pad it to this size; the receiving kernel discards the padding */
 };
@@ -54,9 +55,19 @@ enum syn_event {
 
 struct syn_packet {
     enum syn_event event;
-    struct in_addr to; /* its destination */
-    uint16_t mss;      /* of SYN_ACCEPTED, or 0 */
+    struct in6_addr to; /* its destination */
+    size_t bytes_max;   /* of SYN_ACCEPTED: the largest packet that its sender takes, or 0 */
 };
+
+/* An IP header. */
+struct syn_ip {
+    struct in6_addr from, to;
+    uint8_t protocol;
+    size_t len;
+};
+
+/* Read the header that the @len bytes at @packet begin with. Returns false if there is none. */
+bool syn_read_ip(const uint8_t *packet, size_t len, struct syn_ip *ret);
 
 /* Write @syn to @out, or with @reset the packet that ends its connection. Returns the length. */
 size_t syn_write(const struct syn *syn, bool reset, uint8_t out[SYN_BYTES_MAX]);

@@ -7,6 +7,7 @@
 #include "runtime/net/probe/entrance.h"
 #include "runtime/net/probe/fib.h"
 #include "runtime/net/probe/rule_text.h"
+#include "runtime/net/probe/syn.h"
 #include "runtime/net/sysctl.h"
 
 #include <arpa/inet.h>
@@ -15,7 +16,6 @@
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/rtnetlink.h>
-#include <netinet/ip.h>
 #include <netinet/tcp.h>
 #include <sys/param.h>
 
@@ -53,8 +53,10 @@ static void note_packet(struct trace *t, const struct nlattr **attrs)
 {
     const struct nlattr *transport = attrs[NFTA_TRACE_TRANSPORT_HEADER];
     struct tcphdr tcp = {0}; /* UDP has its ports in the same place */
-    struct iphdr ip;
-    if (!netlink_bytes(attrs[NFTA_TRACE_NETWORK_HEADER], &ip, sizeof(ip)))
+    const struct nlattr *header = attrs[NFTA_TRACE_NETWORK_HEADER];
+    struct syn_ip ip;
+    if (!header ||
+        !syn_read_ip(mnl_attr_get_payload(header), mnl_attr_get_payload_len(header), &ip))
         return;
     if (transport)
         memcpy(&tcp, mnl_attr_get_payload(transport),
@@ -62,15 +64,15 @@ static void note_packet(struct trace *t, const struct nlattr **attrs)
     t->is_over |= ip.protocol == IPPROTO_TCP && tcp.th_flags == TH_RST;
     if (t->is_over)
         return;
-    const struct traced_packet now = {.at = {.to = {ip.daddr},
-                                             .from = {ip.saddr},
+    const struct traced_packet now = {.at = {.to = ip.to,
+                                             .from = ip.from,
                                              .in = ntohl(netlink_u32(attrs[NFTA_TRACE_IIF])),
                                              .out = ntohl(netlink_u32(attrs[NFTA_TRACE_OIF]))},
                                       .to_port = tcp.th_dport};
-    if (!t->diverter.table[0] && now.at.from.s_addr == t->last.at.from.s_addr &&
-        (now.at.to.s_addr != t->last.at.to.s_addr || now.to_port != t->last.to_port))
+    if (!t->diverter.table[0] && netip_equal(&now.at.from, &t->last.at.from) &&
+        (!netip_equal(&now.at.to, &t->last.at.to) || now.to_port != t->last.to_port))
         t->diverter = t->accepter;
-    if (!t->first.at.to.s_addr)
+    if (netip_is_none(&t->first.at.to))
         t->first = now;
     t->last = now;
 }
@@ -127,12 +129,10 @@ static void read_trace(int fd, struct trace *t)
 
 static void put_route_command(const struct fib_query *q, const struct netdev *in, struct buf *out)
 {
-    char text[INET_ADDRSTRLEN];
-    buf_printf(out, " (see 'ip rule' and 'ip route get %s",
-               inet_ntop(AF_INET, &q->to, text, sizeof(text)));
+    char text[INET6_ADDRSTRLEN];
+    buf_printf(out, " (see 'ip rule' and 'ip route get %s", netip_text(&q->to, text));
     if (in)
-        buf_printf(out, " from %s iif %s", inet_ntop(AF_INET, &q->from, text, sizeof(text)),
-                   in->name);
+        buf_printf(out, " from %s iif %s", netip_text(&q->from, text), in->name);
     if (q->mark)
         buf_printf(out, " mark %#x", q->mark);
     buf_puts(out, "')");
@@ -146,13 +146,14 @@ void trace_explain_rejection(const struct trace_network *network, const struct f
         in && (in->src_valid_mark || sysctl_get("ipv4/conf/all/src_valid_mark") > 0);
     const struct fib_query back = {.to = q->from, .mark = by_mark ? q->mark : 0};
     const long rule = fib_find_rule(network->route, *q, 0);
-    if (in && !in->forwarding) {
+    if (in && netip_is4(&q->to) && !in->forwarding) {
         buf_printf(out, "net.ipv4.conf.%s.forwarding is 0", in->name);
         return;
     }
     if (rule >= 0)
         buf_printf(out, "routing rule %ld leaves the probe without a valid route", rule);
-    else if (in && (in->rp_filter || sysctl_get("ipv4/conf/all/rp_filter") > 0) &&
+    else if (in && netip_is4(&q->to) &&
+             (in->rp_filter || sysctl_get("ipv4/conf/all/rp_filter") > 0) &&
              fib_lookup(network->route, back).out != in->index)
         buf_printf(out, "the probe fails the reverse path check (rp_filter%s)",
                    back.mark ? " with src_valid_mark" : "");
@@ -191,7 +192,7 @@ static void explain_routing(const struct trace_network *network, const struct tr
     } else if (t->untracker.table[0]) {
         rule_text_describe(network->filter, &t->untracker, out);
         buf_puts(out, " may keep the probe from being tracked");
-    } else if (iptables_legacy_is_used()) {
+    } else if (iptables_legacy_is_used(!netip_is4(&q.to))) {
         buf_puts(out, "a rule of legacy iptables may drop the probe (see 'iptables-legacy -L -v')");
     }
 }
@@ -206,7 +207,7 @@ void trace_explain(int fd, const struct trace_network *network, struct buf *out)
     } else if (t.dropper.table[0]) {
         rule_text_describe(network->filter, &t.dropper, out);
         buf_puts(out, " drops the probe");
-    } else if (t.last.at.to.s_addr) {
+    } else if (!netip_is_none(&t.last.at.to)) {
         explain_routing(network, &t, out);
     }
 }

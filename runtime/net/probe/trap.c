@@ -13,10 +13,6 @@
 
 #define TRAP_CHAIN "trap"
 
-enum {
-    QUOTE_AT = 8 + 20, /* where an ICMP error quotes the TCP header */
-};
-
 /* Compare the bits in @mask of a field of the transport header, which has @len bytes. */
 static void match_field(struct nftnl_rule *rule, uint32_t at, uint32_t len, uint32_t mask,
                         uint32_t value)
@@ -51,11 +47,14 @@ static void build_origin(struct nft_batch *b, enum syn_origin origin)
     match_field(rule, SYN_ACK_AT, 4, UINT32_MAX, (uint32_t)origin + 1);
     match_field(rule, 2, 2, SYN_FIRST_PORT, SYN_FIRST_PORT);
     end_trapped(b, rule, origin);
-    rule = nft_rule(b, TRAP_CHAIN);
-    match_protocol(rule, IPPROTO_ICMP);
-    match_field(rule, QUOTE_AT + SYN_SEQ_AT, 4, UINT32_MAX, origin);
-    match_field(rule, QUOTE_AT, 2, SYN_FIRST_PORT, SYN_FIRST_PORT);
-    end_trapped(b, rule, origin);
+    for (int six = 0; six < 2; six++) {
+        const uint32_t quote_at = six ? 8 + 40 : 8 + 20; /* where an error quotes the TCP header */
+        rule = nft_rule(b, TRAP_CHAIN);
+        match_protocol(rule, six ? IPPROTO_ICMPV6 : IPPROTO_ICMP);
+        match_field(rule, quote_at + SYN_SEQ_AT, 4, UINT32_MAX, origin);
+        match_field(rule, quote_at, 2, SYN_FIRST_PORT, SYN_FIRST_PORT);
+        end_trapped(b, rule, origin);
+    }
     /* A probe that a foreign rule has diverted goes no further. */
     rule = nft_rule(b, TRAP_CHAIN);
     trap_match_probe(rule);
@@ -71,7 +70,6 @@ static void build_tracing(struct nft_batch *b, const char *chain, uint32_t hook,
     nft_base_chain(b, chain, "filter", hook, PRIORITY_RAW - 50);
     for (uint32_t at = 0; at <= 2; at += 2) {
         struct nftnl_rule *rule = nft_rule(b, chain);
-        match_ipv4(rule);
         match_field(rule, at, 2, UINT32_MAX, port);
         nft_trace(rule);
         nft_rule_end(b, rule);

@@ -152,6 +152,8 @@ install_from "$release" 2
 test_case "under the old daemon, with the new programs in place: new shims" shims_begin 2 between
 test_case "… work" shims_work 2 between
 test_case "a member is upgraded" eval 'becomes "$release" 2 && joined 2'
+all_paths_are_up() { w 2 network status --json | jq -e '[.. | .up? | booleans] | length == 6 and all'; }
+test_case "old and new nodes answer each other's pings" soon all_paths_are_up
 test_case "old shims under the new daemon" shims_work 2 old
 shims_begin 2 new >/dev/null
 test_case "it goes back" eval 'becomes "$previous" 2 && joined 2'
@@ -161,6 +163,9 @@ test_case "new shims under the old daemon" shims_work 2 new
 
 for n in 2 3 1; do
     test_case "n$n is upgraded" eval 'becomes "$release" $n && joined $n'
+done
+for n in 1 2 3; do
+    test_case "n$n has given up the old hops" soon lacks '169\.254\.0\.' in_host $n ip route show table all
 done
 
 # --- what was noticed -----------------------------------------------------------------------------

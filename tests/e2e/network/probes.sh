@@ -13,9 +13,12 @@ load busybox 1 2 || exit 1
 LAB_PROFILES='' host_net 9 # the clients: a neighbor, one from afar, and one in the tailnet
 in_host 1 ip link set to-tailscale0 netns "$LAB-9"
 in_host 1 ip route replace default via "$PREFIX.9"
+in_host 1 ip address add fd00:9::1/64 dev eth0 nodad
+in_host 1 ip route add default via fd00:9::9
 in_host 9 ip -batch - <<END
 address add 198.51.100.9/32 dev lo
 address add 100.80.0.9/24 dev to-tailscale0
+address add fd00:9::9/64 dev eth0 nodad
 link set to-tailscale0 up
 END
 
@@ -29,6 +32,8 @@ services:
   client: {image: demo/busybox:1, init: true, command: sleep 10000, $(on 1)}
   frozen: {<<: *web, $(on 2), ports: ["8081:80"], x-wherry: {ingress: "frozen.test:80", sleep: {after: 2s}}}
   stopped: {<<: *web, $(on 2), ports: ["8082:80"], x-wherry: {ingress: "stopped.test:80", sleep: {after: 2s, mode: stop}}}
+networks:
+  default: {enable_ipv6: true}
 END
 )
 
@@ -36,6 +41,7 @@ END
 get() { in_host 9 curl -fsS -m 2 -o /dev/null --noproxy '*' "$@"; }
 port() { get "http://$PREFIX.1:8080/"; }
 afar() { get --interface 198.51.100.9 "http://$PREFIX.1:8080/"; }
+ipv6() { get "http://[fd00:9::1]:8080/"; }
 tailnet() { get "http://100.80.0.1:8080/"; }
 site() { get --cacert "$LAB_RUN/ca.crt" --connect-to "::$PREFIX.1:" https://shop.test/; }
 by_name() { w 1 exec shop.client timeout 2 wget -qO /dev/null http://web/; }
@@ -122,6 +128,8 @@ breaks "a routing rule that sends containers into a VPN" port 1 \
 breaks "a switch with a small MTU" site 1 "ip link set eth0 gso_max_segs 1; ip -n $LAB-lan link set p1 mtu 1200" \
     "ip -n $LAB-lan link set p1 mtu 1500" "on the same link with packets of"
 by_rule "a closed tunnel" port 2 "-I INPUT -p udp -m multiport --dports 4789,7400 -j DROP" "n1, n2"
+breaks "a rule for IPv6" ipv6 1 "ip6tables -I FORWARD -i eth0 -p tcp -j REJECT" "ip6tables -D FORWARD 1" \
+    "8080.* on eth0 over IPv6: the ip6tables rule '-A FORWARD -i eth0"
 breaks "a legacy rule" site 1 "iptables-legacy -I INPUT -p tcp --dport 443 -j DROP" "iptables-legacy -D INPUT 1" "port 443.*iptables-legacy"
 
 is_harmless "forwarding being turned off" port 1 "sysctl -qw net.ipv4.ip_forward=0" "sysctl -qw net.ipv4.ip_forward=1"

@@ -88,7 +88,7 @@ static void addresses_that_a_firewall_may_admit_are_found(void **state)
                               "table inet own {\n\t\telements = { 203.0.113.2, 10.1.0.7-10.1.0.9 }",
                               &found);
     for (size_t i = 0; i < found.n; i++)
-        buf_printf(&text, "%s ", inet_ntoa(found.list[i]));
+        buf_printf(&text, "%s ", inet_ntoa(netip_to4(&found.list[i])));
     assert_string_equal(text.data, "203.0.113.2 198.51.100.2 10.0.0.1 10.0.0.2 10.0.0.3 10.0.0.4 "
                                    "10.1.0.7 10.1.0.9 ");
 }
@@ -103,8 +103,7 @@ static void a_short_or_foreign_packet_is_no_probe(void **state)
     assert_int_equal(syn_read(&other, packet, len).event, SYN_UNRELATED);
     for (size_t n = 1; n <= len; n++) {
         cleanup_free uint8_t *part = mem_copy(packet, n);
-        assert_int_equal(syn_read(&syn, part, n).event,
-                         n < SYN_HEADERS_BYTES ? SYN_UNRELATED : SYN_SENT);
+        assert_int_equal(syn_read(&syn, part, n).event, n < len - 4 ? SYN_UNRELATED : SYN_SENT);
     }
 }
 
