@@ -73,8 +73,6 @@ static bool was_our_route(const struct nlmsghdr *msg)
 
 static bool disturbs(const struct nlmsghdr *msg)
 {
-    if (netlink_is_own(msg))
-        return false;
     switch (msg->nlmsg_type) {
     case RTM_NEWLINK:
         return came_up(msg);
@@ -102,7 +100,7 @@ static enum netwatch_change judge_event(const struct nlmsghdr *msg)
     const uint8_t *family = mnl_nlmsg_get_payload(msg);
     const bool is_route = (msg->nlmsg_type == RTM_NEWROUTE || msg->nlmsg_type == RTM_DELROUTE) &&
                           mnl_nlmsg_get_payload_len(msg) > 0 && *family == AF_INET;
-    return is_route && !netlink_is_own(msg) ? NETWATCH_ROUTES : NETWATCH_NONE;
+    return is_route && !was_our_route(msg) ? NETWATCH_ROUTES : NETWATCH_NONE;
 }
 
 enum netwatch_change netwatch_read(int fd)
@@ -123,7 +121,8 @@ enum netwatch_change netwatch_read(int fd)
         for (const struct nlmsghdr *msg = (const void *)buffer; mnl_nlmsg_ok(msg, left);
              msg = mnl_nlmsg_next(msg, &left)) {
             const enum netwatch_change event = judge_event(msg);
-            change = event > change ? event : change;
+            if (event > change && !netlink_is_own(msg))
+                change = event;
         }
     }
 }

@@ -337,14 +337,13 @@ static void add_certificate_path(struct surveyor *s, const struct route_spec *ro
 {
     cleanup_of(certificate) struct certificate row = {0};
     cleanup_of(cluster) struct cluster cluster = {0};
-    const int64_t now_ms = daemon_now_ms(s->daemon);
     store_get(s->daemon->store, TABLE_CLUSTER, 1, &cluster);
     sites_served(s->daemon, route, &row);
     for (size_t i = 0; i < cluster.ingress.proxy_protocol_n; i++)
         if (str_starts(cluster.ingress.proxy_protocol[i], "127.") ||
             str_ends(cluster.ingress.proxy_protocol[i], "/0"))
             return;
-    if (*str_or_empty(row.chain) && row.got_ms <= now_ms && now_ms < row.until_ms)
+    if (*str_or_empty(row.chain) && sites_is_valid_now(s->daemon, &row))
         add_path(
             s, (struct survey_path){.probe.kind = PATH_INGRESS,
                                     .title = str_printf("browsers reject https://%s", route->host),

@@ -44,8 +44,8 @@ done
 python3 "$top/tests/e2e/lib/ingress/steady.py" "$LAB_RUN/enough" "${targets[@]}" >"$LAB_RUN/requests" &
 client=$!
 until [ -e "$LAB_RUN/enough" ] || [ ! -d "$LAB_RUN" ]; do
-    w 2 status --json | jq -c '[.findings[] | select(.reason == "probe_failed" and .level != "note")]'
-    sleep 2
+    w 2 status --json | jq -c '[.[0].findings[] | select(.reason == "probe_failed" and .level != "note")]'
+    sleep 3
 done >"$LAB_RUN/alarms" &
 watcher=$!
 end=$((SECONDS + 60 * ${MINUTES:-60}))
