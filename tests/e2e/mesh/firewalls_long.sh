@@ -57,7 +57,7 @@ test_case "and the next daemon keeps it" eval 'await 30 encrypted && [ "$(proces
 kill -KILL "$first"
 test_case "it is started again when it dies" await 30 eval '[ "$(process 1)" != "$first" ] && encrypted'
 
-has_nothing() { ! process "$1" && lacks ' wherry1:' ip -n "$LAB-$1" link && lacks '240\.8' ip -n "$LAB-$1" route; }
+has_nothing() { ! process "$1" && lacks ' wherry1:' ip -n "$LAB-$1" link && lacks '240\.8[78]' ip -n "$LAB-$1" route; }
 test_case "turning encryption off removes the process, the device and the rules" \
     eval 'w 1 network encrypt off && await 30 eval "has_nothing 1 && rules_are 1 \"0 0\" && works"'
 test_case "encryption is on again" eval 'w 1 network encrypt on && await 30 encrypted'

@@ -89,7 +89,7 @@ test_case "and its traffic stays encrypted" await 60 eval 'pages_run 1 2 && only
 reboot_host 2
 test_case "it returns to the kernel's with the module" await 60 eval 'pair_uses 1 2 kernel && pages_run 1 2 && reads 1 2'
 
-has_device() { ip -n "$LAB-$1" link show wherry1 || ip -n "$LAB-$1" route | grep '240\.8'; }
+has_device() { ip -n "$LAB-$1" link show wherry1 || ip -n "$LAB-$1" route | grep '240\.8[78]'; }
 test_case "a node that leaves removes its device" eval 'has_device 3 && w 3 leave --yes && await 30 not has_device 3'
 daemon_stop 2
 test_case "so does uninstall" eval \
