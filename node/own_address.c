@@ -8,13 +8,14 @@
 #include "cluster/bus/bus.h"
 #include "cluster/rpc/server.h"
 #include "node/common/daemon.h"
+#include "runtime/net/claims.h"
 #include "runtime/net/host_address.h"
 
 #include <errno.h>
 #include <unistd.h>
 
 enum {
-    BUS_PORT = 7400,
+    BUS_PORT = CLAIM_BUS_PORT,
 };
 
 /* --- options ---------------------------------------------------------------------------------- */

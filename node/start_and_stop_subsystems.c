@@ -14,6 +14,7 @@
 #include "node/backup/state/backup_schedule.h"
 #include "node/cluster/discovery/announcer.h"
 #include "node/cluster/leader/expire_failover_holds.h"
+#include "node/cluster/member/pool_watch.h"
 #include "node/cluster/member/space.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
@@ -202,6 +203,7 @@ static const struct part {
     {STAGE_NODE, ALL_NODES, .on_change = tell_announcer},
     {STAGE_NODE, ALL_NODES, .on_change = tell_registries},
     {STAGE_NODE, NO_WITNESS, .start = sites_start},
+    {STAGE_NODE, NO_WITNESS, .start = pool_watch_start},
     {STAGE_NODE, NO_WITNESS, .start = start_network},
     {STAGE_NODE, NO_WITNESS, .start = imagecare_start},
     {STAGE_NODE, NO_WITNESS, .start = hold_expiry_start},

@@ -123,6 +123,7 @@
     X(OFFSITE_RESTORE, 125, offsite_restore)                                                       \
     X(DATA_FOUND, 185, data_found)                                                                 \
     X(LIVE_MOVE, 194, live_move)                                                                   \
+    X(POOL_REPORT, 195, pool_report)                                                               \
     X(NODE_HOLD, 186, node_hold)                                                                   \
     X(DNS_SET, 58, dns_set)                                                                        \
     X(DNS_REMOVE, 59, dns_remove)
@@ -166,7 +167,16 @@ struct change_node_add {
     struct node node;
     struct bytes token_hash;
     bool replace; /* a member of its name that is down is taken out for it */
+    struct outside_use *uses FIELD(.since = 12); /* as in struct change_pool_report */
+    size_t uses_n;
 } RECORD(change_node_add);
+
+/* A node says which addresses it needs outside the cluster (store/network/outside_use.h). */
+struct change_pool_report {
+    int64_t node_id;
+    struct outside_use *uses;
+    size_t uses_n;
+} RECORD(change_pool_report);
 
 /* A member says what it is (address, labels, capacity, version) or an operator changes its
  * availability. Only the given parts change. */

@@ -13,6 +13,7 @@
 #ifndef WHERRY_STORE_MODEL_H
 #define WHERRY_STORE_MODEL_H
 
+#include "base/net/address_use.h"
 #include "store/change_author.h"
 #include "store/node/node_os_image.h"
 #include "store/node/node_swap.h"
@@ -70,6 +71,13 @@ struct saved_labels {
     size_t labels_n;
 } RECORD(saved_labels);
 
+/* Addresses that are in use outside the cluster (store/network/outside_use.h). */
+struct outside_use {
+    enum use_kind kind;
+    char *range; /* "10.212.128.0/20" */
+    char *node;  /* the name of the node that needs them; empty in a report */
+} RECORD(outside_use);
+
 /* The cluster itself: one row, id 1. */
 struct cluster {
     int64_t id;
@@ -97,7 +105,9 @@ struct cluster {
     int64_t sleep_reservation FIELD(.since = 10);
     /* What each node may keep of the logs of earlier tasks; 0: the default; -1: nothing. */
     int64_t log_history_bytes FIELD(.since = 11);
-    bool require_post FIELD(.since = 11); /* the HTTP API refuses changes by GET */
+    bool require_post FIELD(.since = 11);           /* the HTTP API refuses changes by GET */
+    struct outside_use *outside FIELD(.since = 12); /* the parts of @pool that networks avoid */
+    size_t outside_n;
     /* How often it was recovered from a lost quorum. */
     int64_t epoch;
     int64_t created_ms;

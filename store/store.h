@@ -171,4 +171,9 @@ int store_restore_trusted(struct store *store, const void *data, size_t len, str
  * rows. */
 void store_digest(struct store *store, unsigned char out[32]);
 
+/* Return true if @address, which is in @network, may ever have belonged to a task, a service or the
+ * gateway. */
+bool store_address_was_leased(struct store *store, const struct network *network,
+                              const struct in6_addr *address);
+
 #endif

@@ -109,6 +109,7 @@ base/offsite               | where off-site backups go, and their credentials   
 base/delta                 | finds what two large files share                           | base
 base/tree                  | reads and writes directory trees, for every copy of data   | base
 base/sandbox               | confines the programs that handle untrusted input          | base
+base/net                   | addresses, ports and rules about them                      | base
 base/record                | records on disk and on the wire                            | base
 base                       | what every directory uses                                  |
 END

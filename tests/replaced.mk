@@ -8,7 +8,7 @@ SEPARATE += $(addprefix base/,time/clock.c digest.c log.c os/process_wait.c) \
   $(addprefix cluster/bus/,bus.c bus_join.c bus_measure_latency.c bus_peer.c bus_stranger.c) \
   $(addprefix cluster/,pki/identity.c pki/signature.c pki/token.c rpc/server.c) \
   $(addprefix cluster/raft/,consensus.c membership.c proposal.c quiesce.c) \
-  $(addprefix runtime/,container/lifecycle/host_shutdown.c container/lifecycle/run.c container/lifecycle/idle_sleep.c net/netlink.c \
+  $(addprefix runtime/,container/lifecycle/host_shutdown.c container/lifecycle/run.c container/lifecycle/idle_sleep.c net/netlink.c net/host_survey.c \
     container/lifecycle/checkpoint.c container/lifecycle/live_checkpoint.c drbd/read_former_copy.c drbd/drbd_copy.c drbd/drbd_copy_fs.c) \
   $(addprefix node/,api/api.c api/callers.c cluster/call/call.c common/job_pools.c image/local/blobs.c \
     cluster/leader/leader.c) \

@@ -130,6 +130,8 @@ struct network_routes_request {
 struct network_routes_reply {
     char **routed; /* subnets of the request */
     size_t routed_n;
+    char *cutting; /* one of them that would cut the node off from something vital, or "" */
+    struct outside_use cut; /* what it would cut off */
 } RECORD(network_routes_reply);
 
 struct dns_request {

@@ -81,8 +81,7 @@ int host_trial_connect(const char *netns, struct err *err)
     if (fd < 0 || ioctl(fd, SIOCSIFFLAGS, &up) < 0 || ioctl(fd, SIOCSIFADDR, &given) < 0 ||
         ioctl(fd, SIOCSIFNETMASK, &mask) < 0)
         return err_set(err, ERR_IO, "cannot set up the loopback device");
-    check(netprefix_parse(HOSTCHECK_POOL, &state.pool) &&
-          netprefix_parse(SUBNET, &inner->network) &&
+    check(netprefix_parse(CLAIM_POOL, &state.pool) && netprefix_parse(SUBNET, &inner->network) &&
           netip_parse(CONTAINER_ADDRESS, &inner->address));
     return network_apply(&state, err);
 }

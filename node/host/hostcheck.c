@@ -8,6 +8,7 @@
 #include "base/reason.h"
 #include "base/time/clock.h"
 #include "node/cluster/member/clock_judge.h"
+#include "node/cluster/member/pool.h"
 #include "node/host/host_self_test.h"
 #include "node/host/host_self_test_steps.h"
 #include "node/node.h"
@@ -18,7 +19,6 @@
 #include "runtime/net/firewall/iptables_legacy.h"
 #include "runtime/net/firewall/other_firewalls.h"
 #include "runtime/net/host_address.h"
-#include "runtime/net/host_routes.h"
 #include "runtime/net/listeners.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netname.h"
@@ -27,9 +27,9 @@
 #include "runtime/net/wireguard/wireguard.h"
 #include "runtime/restic/restic.h"
 #include "store/model.h"
+#include "store/replication/replication.h"
 
 #include <arpa/inet.h>
-#include <ifaddrs.h>
 #include <linux/netlink.h>
 #include <net/if.h>
 #include <netinet/in.h>
@@ -46,7 +46,10 @@ enum {
     KERNEL_MINOR = 10,
     DISK_WARN_MB = 2048,
     FILE_MAX = 1 << 16,
+    POOL_USES_SHOWN = 2, /* of each kind */
 };
+
+_Static_assert(CLAIM_COPIES_PORT == REPLICATION_PORT_BASE, "claims.h lists the ports of volumes");
 
 void hostcheck_say(struct host_checks *checks, const char *what, const char *result, int reason,
                    const char *fmt, ...)
@@ -243,22 +246,8 @@ static void check_wireguard(struct host_checks *checks)
             "the kernel has no WireGuard; 'wherry network encrypt on' and nodes "
             "behind NAT use wireguard-go, which is slower",
         [WIREGUARD_NONE] = "not available: install the kernel's wireguard module, or wireguard-go"};
-    const struct in_addr firsts[] = {netname_mesh_address(0), netname_relay_address(0)};
     if (!hostcheck_has(checks, "encryption")) /* it is known not to work */
         hostcheck_say(checks, "encryption", ok, REASON_OK, "%s", texts[wireguard_support()]);
-    for (size_t i = 0; i < ARRAY_SIZE(firsts); i++) {
-        const struct network_prefix range = {.address = netip_from4(firsts[i]),
-                                             .length = NETIP_4_BITS + NETNAME_MESH_BITS};
-        char text[INET6_ADDRSTRLEN];
-        struct err err;
-        bool overlaps;
-        if (host_routes_overlap(&range, 1, &overlaps, &err) == 0 && overlaps)
-            hostcheck_say(
-                checks, "encryption", warning, REASON_ADDRESS_POOL_OVERLAP,
-                "a route overlaps %s/%d, which Wherry uses inside its tunnels: while traffic is "
-                "encrypted, this node cannot reach other hosts in that range",
-                netip_text(&range.address, text), NETNAME_MESH_BITS);
-    }
 }
 
 /* Optional too. */
@@ -349,29 +338,61 @@ static void check_own_address(struct host_checks *checks)
         hostcheck_say(checks, "address6", ok, REASON_OK, "%s", netip_text(&six, text));
 }
 
-static void check_address(struct host_checks *checks)
+/* The cluster that this machine may join is not known, so this is about the default pool. */
+static void check_pool(struct host_checks *checks, const struct host_survey *survey)
 {
-    struct network_prefix pool;
-    struct ifaddrs *list = NULL;
-    char text[INET_ADDRSTRLEN];
-    check_own_address(checks);
-    check(netprefix_parse(HOSTCHECK_POOL, &pool));
-    if (getifaddrs(&list) < 0)
-        return;
-    for (const struct ifaddrs *a = list; a; a = a->ifa_next) {
-        if (!a->ifa_addr || a->ifa_addr->sa_family != AF_INET)
+    static const char what[] = "addresses of containers";
+    const struct network_prefix range = netname_range(CLAIM_POOL);
+    cleanup_buf struct buf list = BUF_INIT;
+    size_t counts[USE_PEER + 1] = {0};
+    bool warns = false;
+    const char *pool;
+    struct err err;
+    for (size_t i = 0; i < survey->uses_n; i++) {
+        const struct address_use *use = &survey->uses[i];
+        if (!address_use_is_cut(use, &range, NULL) ||
+            (use->is_blocked && use_kind_is_connection(use->kind)) ||
+            counts[use->kind]++ >= POOL_USES_SHOWN)
             continue;
-        const struct in_addr four =
-            ((const struct sockaddr_in *)(const void *)a->ifa_addr)->sin_addr;
-        const struct in6_addr mapped = netip_from4(four);
-        if (!netprefix_contains(&pool, &mapped))
-            continue;
-        hostcheck_say(checks, "addresses of containers", warning, REASON_ADDRESS_POOL_OVERLAP,
-                      "%s has address %s, which is inside " HOSTCHECK_POOL
-                      ": create the cluster with 'wherry cluster init --pool RANGE'",
-                      a->ifa_name, inet_ntop(AF_INET, &four, text, sizeof(text)));
+        cleanup_free char *text = address_use_text(use);
+        buf_printf(&list, "%s%s", list.len ? ", " : "", text);
+        /* The others suggest that more of the range is in use than this machine shows. */
+        warns |= use->kind != USE_NAME_SERVER && use->kind != USE_ROUTER;
     }
-    freeifaddrs(list);
+    if (pool_choose("", survey, &pool, &err) < 0)
+        hostcheck_say(checks, what, warning, REASON_ADDRESS_POOL_OVERLAP, "%s", err.msg);
+    else if (!str_equal(pool, CLAIM_POOL))
+        hostcheck_say(checks, what, warning, REASON_ADDRESS_POOL_OVERLAP,
+                      "this machine's networks take most of " CLAIM_POOL ", so a cluster that is "
+                      "created here uses %s, unless you pass --pool",
+                      pool);
+    else if (list.len > 0)
+        hostcheck_say(
+            checks, what, warns ? warning : ok, warns ? REASON_ADDRESS_POOL_OVERLAP : REASON_OK,
+            "new networks will avoid these parts of the default pool " CLAIM_POOL ": %s%s",
+            list.data,
+            warns ? "; if you use more of that range, create the cluster with --pool" : "");
+}
+
+static void check_claims(struct host_checks *checks)
+{
+    cleanup_host_survey struct host_survey survey = {0};
+    struct err err;
+    if (pool_survey("", &survey, &err) < 0) {
+        hostcheck_say(checks, "claims", warning, REASON_CHECK_FAILED, "%s", err.msg);
+        return;
+    }
+    check_pool(checks, &survey);
+    for (size_t i = 0; i < survey.conflicts_n; i++) {
+        const struct claim_conflict *c = &survey.conflicts[i];
+        hostcheck_say(
+            checks, c->is_of_mesh ? "encryption" : "claims", c->is_fatal ? failed : warning,
+            c->is_of_mesh ? REASON_ADDRESS_POOL_OVERLAP : REASON_CLAIM_CONFLICT, "%s", c->text);
+    }
+    if (survey.conflicts_n == 0)
+        hostcheck_say(
+            checks, "claims", ok, REASON_OK,
+            "no other program uses Wherry's ranges, marks, routing tables or device names");
 }
 
 /* The daemon binds only the gateway address, so only a listener on all addresses is in its way. */
@@ -401,11 +422,13 @@ static void check_ports(struct host_checks *checks)
         const char *what;
         bool needed;
     } ports[] = {
-        {IPPROTO_TCP, 7400, "7400/tcp (traffic between nodes)", true},
-        {IPPROTO_TCP, 7401, "7401/tcp (remote CLI access)", true},
-        {IPPROTO_UDP, 4789, "4789/udp (VXLAN)", true},
-        {IPPROTO_UDP, 7400, "7400/udp (WireGuard)", false},
-        {IPPROTO_TCP, 7480, "7480/tcp (HTTP API)", false},
+        {IPPROTO_TCP, CLAIM_BUS_PORT, CLAIM_TEXT(CLAIM_BUS_PORT) "/tcp (traffic between nodes)",
+         true},
+        {IPPROTO_TCP, CLAIM_CALL_PORT, CLAIM_TEXT(CLAIM_CALL_PORT) "/tcp (remote CLI access)",
+         true},
+        {IPPROTO_UDP, CLAIM_VXLAN_PORT, CLAIM_TEXT(CLAIM_VXLAN_PORT) "/udp (VXLAN)", true},
+        {IPPROTO_UDP, CLAIM_BUS_PORT, CLAIM_TEXT(CLAIM_BUS_PORT) "/udp (WireGuard)", false},
+        {IPPROTO_TCP, CLAIM_HTTP_PORT, CLAIM_TEXT(CLAIM_HTTP_PORT) "/tcp (HTTP API)", false},
     };
     struct listener *list = NULL;
     size_t n = 0, free_n = 0;
@@ -421,8 +444,9 @@ static void check_ports(struct host_checks *checks)
         if (held)
             listener_holder(held, holder);
         /* The kernel or wireguard-go holds the port of one of our devices. */
-        bool tunnel = ports[i].protocol == IPPROTO_UDP &&
-                      if_nametoindex(ports[i].port == 4789 ? NETNAME_TUNNEL : NETNAME_MESH) > 0;
+        bool tunnel =
+            ports[i].protocol == IPPROTO_UDP &&
+            if_nametoindex(ports[i].port == CLAIM_VXLAN_PORT ? NETNAME_TUNNEL : NETNAME_MESH) > 0;
         tunnel &= str_equal(holder, "a process") || str_starts(holder, "wireguard-go");
         if (!held || tunnel || strstr(holder, "wherry"))
             free_n++;
@@ -495,7 +519,8 @@ void hostcheck(const char *data_dir, struct host_checks *ret)
     check_disk(ret, data_dir ? data_dir : NODE_DATA_DIR);
     check_time(ret);
     check_name(ret);
-    check_address(ret);
+    check_own_address(ret);
+    check_claims(ret);
     check_ports(ret);
     check_firewall(ret);
 }

@@ -20,7 +20,6 @@ void hostcheck(const char *data_dir, struct host_checks *ret);
 #define HOSTCHECK_OK      "ok"
 #define HOSTCHECK_WARNING "warning"
 #define HOSTCHECK_FAILED  "failed"
-#define HOSTCHECK_POOL    "10.192.0.0/10" /* the default address pool of networks */
 
 /* Add the @result of checking @what to @checks. */
 void hostcheck_say(struct host_checks *checks, const char *what, const char *result, int reason,

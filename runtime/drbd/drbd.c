@@ -10,6 +10,7 @@
 #include "runtime/drbd/drbd_shutdown_guard.h"
 #include "runtime/drbd/drbd_status.h"
 #include "runtime/drbd/run_tool.h"
+#include "runtime/net/claims.h"
 #include "runtime/net/firewall/nft_table.h"
 #include "runtime/shim/drbd_fence.h"
 
@@ -26,7 +27,7 @@
 #include <unistd.h>
 
 #define HELPER_PARAMETER "/sys/module/drbd/parameters/usermode_helper"
-#define FIREWALL_TABLE   "wherry_copies"
+#define FIREWALL_TABLE   CLAIM_COPIES_TABLE
 
 enum {
     HELPER_PATH_MAX = 79, /* the kernel's limit */

@@ -7,18 +7,11 @@
 
 #include "base/net/netip.h"
 
-struct err;
-
 /* Return the subnet of the interface that has @address, as "192.168.1.0/24", or NULL if no
  * interface has the address. The caller frees the string. */
 char *host_routes_lan(struct in_addr address);
 
 /* The MTU of the interface that has @address; 0 if none has it. */
 uint32_t host_routes_mtu(const struct in6_addr *address);
-
-/* Set @ret_overlaps[i] to whether @ranges[i] overlaps a route in any table. Our own routes and
- * default routes do not count. Blocks. */
-int host_routes_overlap(const struct network_prefix *ranges, size_t n, bool *ret_overlaps,
-                        struct err *err);
 
 #endif

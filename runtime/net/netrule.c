@@ -11,7 +11,7 @@
 enum {
     MAIN_PRIORITY = 32766,
     /* A rule that is added without a priority gets the one before the first. Leave it some. */
-    SPARE_PRIORITIES = 4,
+    SPARE_PRIORITIES = CLAIM_PRIORITY_ROOM - NET_RULE_KINDS - 1,
     HOST_ROUTES_ONLY = 31, /* as suppress_prefixlength */
 };
 

@@ -31,8 +31,8 @@
 enum {
     MTU_DEFAULT = 1500, /* of machines whose link is not known */
     MTU_MIN = 576 + NETWORK_VXLAN_OVERHEAD,
-    SCANS_MAX = 4,        /* of other firewalls in one go */
-    HALF_CLOSED_S = 3600, /* that a half-closed connection may be silent */
+    SCANS_MAX = 4,                       /* of other firewalls in one go */
+    HALF_CLOSED_S = CLAIM_HALF_CLOSED_S, /* that a half-closed connection may be silent */
 };
 
 struct network_memory {

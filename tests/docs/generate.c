@@ -14,6 +14,7 @@
 #include "node/api/api.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/security/auth/rights.h"
+#include "runtime/net/claims.h"
 
 /* --- commands --------------------------------------------------------------------------------- */
 
@@ -142,6 +143,23 @@ static void print_cluster_keys(void)
     print_keys(&definition_type, "", 0);
 }
 
+/* --- claims ----------------------------------------------------------------------------------- */
+
+static void print_claim(const char *kind, const char *value, const char *when, bool stays,
+                        const char *purpose)
+{
+    printf("| %s | %s | %s | %s%s |\n", kind, value, when, purpose,
+           stays ? " **It stays after an uninstall**, until the next boot." : "");
+}
+
+static void print_claims(void)
+{
+    printf("| Kind | Value | When | Purpose |\n| --- | --- | --- | --- |\n");
+#define X(...) print_claim(__VA_ARGS__);
+    CLAIMS(X)
+#undef X
+}
+
 int main(int argc, char **argv)
 {
     const char *section = argc > 1 ? argv[1] : "";
@@ -154,6 +172,8 @@ int main(int argc, char **argv)
         print_docker_routes();
     } else if (str_equal(section, "cluster-keys")) {
         print_cluster_keys();
+    } else if (str_equal(section, "claims")) {
+        print_claims();
     } else if (str_equal(section, "topic") && topic) {
         printf("```text\n%s```\n", topic->text);
     } else {

@@ -15,6 +15,7 @@
 #include "node/api/api.h"
 #include "node/api/cluster/docker_copies.h"
 #include "node/api/cluster/restarts.h"
+#include "node/api/cluster/shadowed_hosts.h"
 #include "node/backup/state/backup_schedule.h"
 #include "node/cluster/join/repair.h"
 #include "node/cluster/leader/leader.h"
@@ -629,6 +630,8 @@ void api_health(struct api_call *c, const void *request)
     if (!is_scoped(&c->caller)) {
         a->waiting++;
         docker_copies_diagnose(d, &a->answers[0].reply, on_checked, a);
+        a->waiting++;
+        shadowed_hosts_diagnose(d, &a->answers[0].reply, on_checked, a);
     }
     a->waiting++;
     prober_refresh(d, c->from == 0 ? PROBER_VERDICT_MS : PROBER_ANSWER_MS, on_probed, a);

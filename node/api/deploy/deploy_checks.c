@@ -34,6 +34,7 @@
 #include "node/plan/stable_list_order.h"
 #include "node/plan/stackplan.h"
 #include "node/plan/volume_copies_check.h"
+#include "node/security/auth/address_rights.h"
 #include "node/security/auth/cluster_network_rights.h"
 #include "node/security/auth/egress_rights.h"
 #include "node/security/auth/name_rights.h"
@@ -317,10 +318,23 @@ static void on_routes(void *arg, const struct err *err)
     resume(w);
 }
 
+static bool takes_pool_block(struct deploying *w, const struct deploy_network *network)
+{
+    cleanup_free char *name = address_rights_network_name(w->request.name, network);
+    cleanup_of(network) struct network row = {0};
+    return !w->is_plan && !*str_or_empty(network->prefix) &&
+           store_find(store_of(w), TABLE_NETWORK, str_or_empty(name), &row) < 0;
+}
+
 static void ask_for_routes(struct deploying *w)
 {
+    bool takes_block = false;
+    for (size_t i = 0; i < w->request.networks_n && !takes_block; i++)
+        takes_block = takes_pool_block(w, &(struct deploy_network){.name = w->request.networks[i]});
+    for (size_t i = 0; i < w->request.own_networks_n && !takes_block; i++)
+        takes_block = takes_pool_block(w, &w->request.own_networks[i]);
     subnet_routes_check(w->call, w->request.name, w->request.own_networks,
-                        w->request.own_networks_n, on_routes, w);
+                        w->request.own_networks_n, takes_block, on_routes, w);
 }
 
 static void on_ports(void *arg, const struct err *err, const char *warning)

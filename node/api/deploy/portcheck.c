@@ -13,6 +13,7 @@
 #include "node/common/job_pools.h"
 #include "node/plan/port_allocation.h"
 #include "node/security/auth/rights.h"
+#include "runtime/net/claims.h"
 #include "runtime/net/listeners.h"
 #include "scheduler/placement/filter.h"
 #include "store/replication/replication.h"
@@ -22,7 +23,7 @@
 enum {
     WAIT_MS = 2000,
     ROUNDS_MAX = 8, /* of picking other numbers */
-    VXLAN_PORT = 4789,
+    VXLAN_PORT = CLAIM_VXLAN_PORT,
     TOLD_MAX = 3, /* of the ports that are held */
 };
 

@@ -55,7 +55,7 @@ void api_network_create(struct api_call *c, const void *request)
         .name = r->name, .full = true, .prefix = r->subnet, .prefix6 = r->subnet6, .lan = r->lan};
     c->work = mem_alloc(1, sizeof(change));
     record_copy(&change_network_create_type, &change, c->work);
-    subnet_routes_check(c, "", &network, 1, on_routes_checked, c);
+    subnet_routes_check(c, "", &network, 1, !*str_or_empty(r->subnet), on_routes_checked, c);
 }
 
 void api_network_remove(struct api_call *c, const void *request)

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "cluster/api/api_network_check.h"
+#include "runtime/net/claims.h"
 
 enum {
     LOSSY_PERCENT = 2,   /* of round trips */
@@ -10,7 +11,7 @@ enum {
     FAR_US = 100000,
     NARROW_BITS_PER_S = 10000000,
     IPV6_MTU = 1280,
-    VXLAN_PORT = 4789,
+    VXLAN_PORT = CLAIM_VXLAN_PORT,
 };
 
 #define ADVISE(check, ...) (LIST_ADD((check)->advice) = str_printf(__VA_ARGS__))

@@ -30,18 +30,36 @@
 #include "node/security/trust/certs.h"
 #include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
+#include "runtime/net/claims.h"
 #include "runtime/net/wireguard/wireguard.h"
 #include "store/level.h"
 #include "store/network/encryption.h"
+#include "store/network/outside_use.h"
 #include "store/node/node_limit.h"
 
 #include <errno.h>
 #include <unistd.h>
 
+/* This blocks the loop, which has no cluster to serve yet. A witness has no containers' network. */
+static int survey_machine(const struct daemon *d, const char *pool, struct host_survey *ret,
+                          struct err *err)
+{
+    if (!d->witness && pool_survey(pool, ret, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < ret->conflicts_n; i++) {
+        if (ret->conflicts[i].is_fatal)
+            return err_set_reason(err, ERR_CONFLICT, REASON_CLAIM_CONFLICT, NULL, "%s",
+                                  ret->conflicts[i].text);
+        log_warn("network", "%s", ret->conflicts[i].text);
+    }
+    return 0;
+}
+
 /* --- founding -------------------------------------------------------------------------------- */
 
 struct founding {
     struct daemon *daemon;
+    struct host_survey survey;
     join_cb cb;
     void *arg;
 };
@@ -70,6 +88,7 @@ static void end_founding(struct founding *f, const struct err *err)
     }
     if (f->cb)
         f->cb(f->arg, err);
+    host_survey_release(&f->survey);
     free(f);
 }
 
@@ -81,8 +100,6 @@ static void on_founded(void *arg, const struct change_result *result)
     end_founding(f, result->err.code == ERR_EXISTS ? &none : &result->err);
 }
 
-#define POOL_DEFAULT "10.192.0.0/10"
-
 static void propose_cluster(struct founding *f, const char *pool, enum encryption encryption)
 {
     struct daemon *d = f->daemon;
@@ -91,7 +108,7 @@ static void propose_cluster(struct founding *f, const char *pool, enum encryptio
     struct change_cluster_init change = {
         .cluster = {.uuid = (char *)(uintptr_t)identity_cluster(d->identity),
                     .ca = (char *)(uintptr_t)identity_ca_cert(d->identity),
-                    .pool = (char *)(uintptr_t)(*pool ? pool : POOL_DEFAULT),
+                    .pool = (char *)(uintptr_t)(*pool ? pool : CLAIM_POOL),
                     .vxlan_id = 1 + random % 0xfffffe,
                     .level = LEVEL_KNOWN,
                     .encryption = encryption,
@@ -103,10 +120,16 @@ static void propose_cluster(struct founding *f, const char *pool, enum encryptio
         return;
     }
     daemon_describe(d, &change.node);
+    size_t uses_n;
+    struct outside_use *uses = pool_report(&f->survey, change.cluster.pool, &uses_n);
+    if (uses_n > 0)
+        outside_uses_merge(&change.cluster, d->name, uses, uses_n);
+    record_free_list(&outside_use_type, uses, uses_n);
     propose_change(d->member->propose, CHANGE_CLUSTER_INIT, &change, NULL, PROPOSE_TIMEOUT_MS,
                    on_founded, f);
     record_release(&node_type, &change.node);
     record_release(&cluster_keys_type, &change.cluster.keys);
+    record_free_list(&outside_use_type, change.cluster.outside, change.cluster.outside_n);
 }
 
 /* This machine is a member from now on, on disk too: when it cannot act as one (the log's disk is
@@ -129,9 +152,11 @@ static int refuse_without_wireguard(enum encryption encryption, struct err *err)
                           encryption_names[encryption]);
 }
 
-static int prepare_founding(struct daemon *d, const char *pool, enum encryption encryption,
+/* If *@pool is "", it is set to a default. */
+static int prepare_founding(struct founding *f, const char **pool, enum encryption encryption,
                             struct err *err)
 {
+    struct daemon *d = f->daemon;
     if (identity_is_member(d->identity))
         return err_set(err, ERR_EXISTS,
                        "this node is already part of cluster %.8s (see 'wherry status'); to add "
@@ -146,12 +171,13 @@ static int prepare_founding(struct daemon *d, const char *pool, enum encryption 
                        "a witness cannot be the first node of a cluster: start this daemon without "
                        "--witness, or create the cluster on another machine");
     /* What apply would refuse later must not begin: nothing could be undone then. */
-    if (clocks_check(NULL, err) < 0 || pool_check(*pool ? pool : POOL_DEFAULT, err) < 0)
+    if (clocks_check(NULL, err) < 0 || survey_machine(d, *pool, &f->survey, err) < 0 ||
+        pool_choose(*pool, &f->survey, pool, err) < 0)
         return err->code;
     if (encryption_is_strict(encryption) && wireguard_support() == WIREGUARD_NONE)
         return refuse_without_wireguard(encryption, err);
     cleanup_free char *path = founding_path(d);
-    cleanup_free char *choices = str_printf("%s %s", pool, encryption_names[encryption]);
+    cleanup_free char *choices = str_printf("%s %s", *pool, encryption_names[encryption]);
     unsigned char raw[16];
     char uuid[2 * sizeof(raw) + 1];
     random_bytes(raw, sizeof(raw));
@@ -177,9 +203,8 @@ void join_found(struct daemon *d, const char *pool, enum encryption encryption, 
     struct err err = {0};
     struct founding *f = mem_alloc(1, sizeof(*f));
     *f = (struct founding){.daemon = d, .cb = cb, .arg = arg};
-    if (prepare_founding(d, pool, encryption, &err) < 0) {
-        cb(arg, &err);
-        free(f);
+    if (prepare_founding(f, &pool, encryption, &err) < 0) {
+        end_founding(f, &err);
         return;
     }
     propose_cluster(f, pool, encryption);
@@ -313,7 +338,9 @@ void join_cluster(struct daemon *d, const char *address, const char *token, bool
 {
     struct err err = {0};
     unsigned char ca_hash[32];
-    if (check_may_join(d, address, token, ca_hash, &err) < 0) {
+    cleanup_host_survey struct host_survey survey = {0};
+    if (check_may_join(d, address, token, ca_hash, &err) < 0 ||
+        survey_machine(d, "", &survey, &err) < 0) {
         cb(arg, &err);
         return;
     }
@@ -321,9 +348,11 @@ void join_cluster(struct daemon *d, const char *address, const char *token, bool
                           .replace = replace,
                           .can_encrypt = wireguard_support() != WIREGUARD_NONE};
     daemon_describe(d, &a.node);
+    a.uses = pool_report(&survey, CLAIM_POOL, &a.uses_n);
     cleanup_buf struct buf message = BUF_INIT;
     record_encode(&admission_type, &a, &message);
     record_release(&node_type, &a.node);
+    record_free_list(&outside_use_type, a.uses, a.uses_n);
     struct joining *j = mem_alloc(1, sizeof(*j));
     *j = (struct joining){.daemon = d, .lacks = missing_family(d, address), .cb = cb, .arg = arg};
     d->join->joining = true;
@@ -379,6 +408,7 @@ static void admitting_free(struct admitting *a)
 {
     bytes_set(&a->key, NULL, 0);
     record_release(&node_type, &a->change.node);
+    record_free_list(&outside_use_type, a->change.uses, a->change.uses_n);
     free(a);
 }
 
@@ -461,6 +491,7 @@ static bool poll_token(void *arg, bool last)
     struct err err;
     if (!d->stopping && is_known(a)) {
         if (node_limit_check(d->store, a->change.node.name, &err) < 0 ||
+            pool_admit(d->store, &a->change, &err) < 0 ||
             address_clash_check(d, &a->change.node, bus_stranger_source(a->stranger), &err) < 0) {
             admission_refuse(a->stranger, &err);
             admitting_free(a);
@@ -490,7 +521,7 @@ static bool poll_token(void *arg, bool last)
     return true;
 }
 
-/* A machine inside the range of the cluster's networks could not be told from a container. */
+/* Older releases block the whole pool, and cannot keep networks away from a part of it. */
 static int check_address(struct daemon *d, const struct node *node, struct err *err)
 {
     cleanup_of(cluster) struct cluster cluster = {0};
@@ -503,7 +534,8 @@ static int check_address(struct daemon *d, const struct node *node, struct err *
         return err_set(err, ERR_INVALID, "invalid address '%.60s'", str_or_empty(node->address));
     if (!netip_is4(&ip) && store_level(d->store) < LEVEL_IPV6)
         return err_set(err, ERR_UNSUPPORTED, "%s", needs_upgrade);
-    if (netip_is4(&ip) && pool_contains(cluster.pool, netip_to4(&ip)))
+    if (store_level(d->store) < OUTSIDE_USE_LEVEL && netip_is4(&ip) &&
+        pool_contains(cluster.pool, netip_to4(&ip)))
         return err_set(
             err, ERR_CONFLICT,
             "this node's address %s is inside %s, the address pool of the cluster's networks",
@@ -554,6 +586,9 @@ void join_on_stranger(struct daemon *d, struct bus_stranger *stranger,
         bytes_set(&admitting->key, public_key->data, public_key->len);
         record_copy(&node_type, &a.node, &admitting->change.node);
         admitting->change.replace = a.replace;
+        admitting->change.uses = steal(&a.uses);
+        admitting->change.uses_n = a.uses_n;
+        a.uses_n = 0;
         bytes_set(&admitting->change.node.public_key, public_key->data, public_key->len);
         waiters_add(d->waiters, TOKEN_WAIT_MS, poll_token, admitting);
     }

@@ -19,6 +19,7 @@ struct member_parts {
     struct introduce *introduce; /* learns of nodes that joined while this node was away */
     struct members *members;     /* keeps the connections and Raft in line with the list of nodes */
     struct space *space;         /* watches the free disk space that the Raft log needs */
+    struct pool_watch *pool_watch; /* NULL on a witness */
     /* Set while this node is drained before it stops, or is returned to service afterwards. */
     struct farewell *farewell;
     bool noting_recovery; /* a change that records this node's recovery is being proposed */

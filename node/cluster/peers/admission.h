@@ -19,6 +19,8 @@ struct admission {
     bool ask;           /* it does not want in: is node.id a member still? No token is needed */
     struct bytes renew; /* node.id lost its log and asks for a raft id; of 16 bytes, a request id */
     bool can_encrypt;   /* it has the kernel's WireGuard or wireguard-go */
+    struct outside_use *uses; /* the addresses that it needs outside the cluster */
+    size_t uses_n;
 } RECORD(admission);
 
 /* What it gets. */

@@ -14,6 +14,7 @@
 #include "node/security/auth/image_rights.h"
 #include "runtime/builder/builder.h"
 #include "store/network/egress.h"
+#include "store/network/outside_use.h"
 
 #include <pthread.h>
 #include <unistd.h>
@@ -182,16 +183,39 @@ static void close_prefix(struct build_job *job, const char *text)
     job->closed_n += netprefix_parse(str_or_empty(text), &job->closed[job->closed_n]);
 }
 
+/* Close the blocks of the pool that a network has, or may get during the build. The others may have
+ * the LAN's package mirror. */
+static void close_pool(struct build_job *job, const struct cluster *cluster,
+                       const struct network *networks, size_t networks_n)
+{
+    const unsigned shift = NETIP_BITS - NETIP_4_BITS - POOL_BLOCK_BITS;
+    struct network_prefix pool, subnet;
+    size_t n;
+    cleanup_free bool *is_open = outside_uses_blocks(cluster, &n);
+    check(netprefix_parse(cluster->pool, &pool));
+    for (size_t i = 0; i < networks_n; i++)
+        if (!networks[i].own_range && netprefix_parse(networks[i].prefix, &subnet))
+            is_open[(ntohl(netip_to4(&subnet.address).s_addr) >> shift) & (n - 1)] = false;
+    for (size_t block = 0, size; block < n; block += size) {
+        subnet.address = netip_plus(&pool.address, (uint32_t)block << shift);
+        subnet.length = NETIP_4_BITS + POOL_BLOCK_BITS;
+        for (size = 1;
+             size < n && block % (2 * size) == 0 && !memchr(&is_open[block], true, 2 * size);
+             size *= 2)
+            subnet.length--;
+        if (!is_open[block])
+            LIST_ADD(job->closed) = subnet;
+    }
+}
+
 static void close_networks(struct build_job *job, struct store *store)
 {
-    struct cluster *clusters;
+    cleanup_of(cluster) struct cluster cluster = {0};
     struct network *networks;
     size_t n;
-    store_list(store, TABLE_CLUSTER, BY_NONE, 0, &clusters, &n);
-    for (size_t i = 0; i < n; i++)
-        close_prefix(job, clusters[i].pool);
-    record_free_list(&cluster_type, clusters, n);
     store_list(store, TABLE_NETWORK, BY_NONE, 0, &networks, &n);
+    if (store_get(store, TABLE_CLUSTER, 1, &cluster) == 0)
+        close_pool(job, &cluster, networks, n);
     for (size_t i = 0; i < n; i++) {
         const struct network *network = &networks[i];
         /* The rest of a macvlan network's prefix belongs to other machines. */

@@ -95,7 +95,7 @@ bool names_has_node(struct names *names, const char *name);
 /* True when the asker is a task and all its networks lead nowhere else. */
 bool names_is_shut_in(struct names *names, struct in_addr from);
 
-/* True when @address is in the range of some network, or of the cluster. */
+/* True when @address is in the range of some network. */
 bool names_is_ours(struct names *names, const struct in6_addr *address);
 
 #endif

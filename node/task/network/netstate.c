@@ -15,6 +15,7 @@
 #include "node/task/network/netstate_egress.h"
 #include "node/task/network/same_site_nodes.h"
 #include "node/task/reconcile.h"
+#include "runtime/net/claims.h"
 #include "runtime/net/listeners.h"
 #include "store/network/network_gateway.h"
 #include "store/network/service_names.h"
@@ -25,7 +26,7 @@
 #include <ifaddrs.h>
 
 enum {
-    VXLAN_PORT = 4789,
+    VXLAN_PORT = CLAIM_VXLAN_PORT,
 };
 
 /* Where the state has @node; false: nowhere that we could send to. */

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "cluster/api/api.h"
+#include "node/cluster/member/pool_watch.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/network/mesh/mesh.h"
@@ -250,6 +251,8 @@ static void on_heard(void *arg)
     struct netsync *n = ear->netsync;
     const enum netwatch_change change = netwatch_read(ear->fd);
     n->changes += change != NETWATCH_NONE;
+    if (change != NETWATCH_NONE)
+        pool_watch_on_routes(n->daemon);
     if (change != NETWATCH_REPAIR)
         return;
     n->disturbed = true; /* a job that runs may have looked already */

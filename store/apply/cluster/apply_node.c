@@ -14,6 +14,7 @@
 #include "store/apply/offsite/apply_offsite.h"
 #include "store/apply/refound/surviving_data.h"
 #include "store/apply/storage/apply_storage_had_data.h"
+#include "store/network/outside_use.h"
 #include "store/node/node_labels.h"
 #include "store/replication/replication.h"
 
@@ -24,6 +25,15 @@ enum {
     UUID_DIGITS = 32,
     SHARED_ADDRESS_LEVEL = 10, /* nodes behind different routers may have the same address */
 };
+
+static void note_outside_uses(struct apply *apply, const char *node, const struct outside_use *uses,
+                              size_t n)
+{
+    cleanup_of(cluster) struct cluster cluster = {0};
+    if (store_get(apply->store, TABLE_CLUSTER, 1, &cluster) == 0 &&
+        outside_uses_merge(&cluster, node, uses, n))
+        apply_put(apply, TABLE_CLUSTER, &cluster);
+}
 
 /* --- one that leaves ----------------------------------------------------------------------- */
 
@@ -109,6 +119,7 @@ static void take_out(struct apply *apply, const struct node *node, int64_t heir)
     host_paths_on_node_removed(apply, node);
     offsite_restores_on_node_removed(apply, node);
     disk_report_on_node_removed(apply, node->id);
+    note_outside_uses(apply, node->name, NULL, 0);
     apply_delete(apply, TABLE_NODE, node->id);
     apply_event(apply, "node", node->name, "%s",
                 heir ? "removed: replaced by another node" : "removed");
@@ -354,6 +365,8 @@ int apply_node_add(struct apply *apply, const struct change_node_add *change, st
         return rv;
     take_place(apply, change);
     rv = node_join(apply, &change->node, err);
+    if (rv == 0)
+        note_outside_uses(apply, change->node.name, change->uses, change->uses_n);
     if (rv == 0 && token.once) {
         token.used_by = apply->made;
         apply_put(apply, TABLE_TOKEN, &token);
@@ -457,6 +470,15 @@ int apply_node_update(struct apply *apply, const struct change_node_update *chan
     if (apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0)
         return err->code;
     return update_node(apply, change, &node, err);
+}
+
+int apply_pool_report(struct apply *apply, const struct change_pool_report *change, struct err *err)
+{
+    cleanup_of(node) struct node node = {0};
+    if (apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0)
+        return err->code;
+    note_outside_uses(apply, node.name, change->uses, change->uses_n);
+    return 0;
 }
 
 int apply_node_status(struct apply *apply, const struct change_node_status *change, struct err *err)

@@ -5,12 +5,13 @@
 #include "base/net/netip.h"
 #include "base/reason.h"
 #include "store/apply/network/address6.h"
+#include "store/network/outside_use.h"
 
 #include <arpa/inet.h>
 
 enum {
     POOL = 0, /* the leases of blocks; those of addresses have their network's id */
-    BLOCK_BITS = 20,
+    BLOCK_BITS = POOL_BLOCK_BITS,
     BLOCK_SIZE = 1 << (32 - BLOCK_BITS),
     FIRST_BLOCK = 1, /* the first stays free, for the members' own addresses */
     FIRST_ADDRESS = 2,
@@ -146,18 +147,52 @@ static char *address_text(uint32_t address)
                       address & 0xff);
 }
 
-int prefix_take(struct store *store, const char *pool, int64_t network_id, char **ret_prefix,
-                struct err *err)
+/* Like lease_take(), but skip the @avoided ones among the pool's @blocks. */
+static int64_t block_take(struct store *store, const bool *avoided, int64_t blocks, int64_t owner)
+{
+    const int64_t next = lease_last(store, POOL, FIRST_BLOCK, blocks) + 1;
+    for (int64_t i = 0; i < blocks; i++) {
+        const int64_t block = (next + i) % blocks;
+        if (!avoided[block] && lease_owner(store, POOL, block) == 0) {
+            lease_put(store, POOL, block, owner);
+            return block;
+        }
+    }
+    return -1;
+}
+
+static int refuse_full_pool(const struct cluster *cluster, const bool *avoided, size_t blocks,
+                            struct err *err)
+{
+    size_t outside = 0;
+    for (size_t i = FIRST_BLOCK; i < blocks; i++)
+        outside += avoided[i];
+    if (outside == 0)
+        return err_set(err, ERR_NOSPACE,
+                       "no free subnets in the cluster's address pool %s: all %zu are in use",
+                       cluster->pool, blocks - FIRST_BLOCK);
+    const struct outside_use *widest = &cluster->outside[cluster->outside_n - 1];
+    return err_set(err, ERR_NOSPACE,
+                   "no free subnets in the address pool %s: %zu of %zu are in use outside the "
+                   "cluster, such as %s (%s of node %s); remove a network, or set a subnet",
+                   cluster->pool, outside, blocks - FIRST_BLOCK, str_or_empty(widest->range),
+                   use_kind_noun(widest->kind), str_or_empty(widest->node));
+}
+
+int prefix_take(struct store *store, const struct cluster *cluster, int64_t network_id,
+                char **ret_prefix, struct err *err)
 {
     struct prefix range;
-    check(prefix_parse(pool, &range) && range.bits < BLOCK_BITS);
-    int64_t blocks = (int64_t)1 << (BLOCK_BITS - range.bits);
-    int64_t block = lease_take(store, POOL, FIRST_BLOCK, blocks, every_number, network_id);
+    size_t blocks;
+    int64_t block = -1;
+    check(prefix_parse(cluster->pool, &range));
+    cleanup_free bool *avoided = outside_uses_blocks(cluster, &blocks);
+    if (cluster->outside_n == 0)
+        block = lease_take(store, POOL, FIRST_BLOCK, (int64_t)blocks, every_number, network_id);
+    if (block < 0) /* lease_take() does not return to blocks that were once avoided */
+        block = block_take(store, avoided, (int64_t)blocks, network_id);
     if (block < 0)
-        return err_set(err, ERR_NOSPACE,
-                       "no free subnets in the cluster's address pool %s: all %" PRId64
-                       " are in use",
-                       pool, blocks - FIRST_BLOCK);
+        return refuse_full_pool(cluster, avoided, blocks, err);
     cleanup_free char *first = address_text(range.first + (uint32_t)block * BLOCK_SIZE);
     *ret_prefix = str_printf("%s/%d", first, BLOCK_BITS);
     return 0;
@@ -238,6 +273,17 @@ void prefix_free(struct store *store, const struct network *network)
 }
 
 /* --- addresses ----------------------------------------------------------------------------- */
+
+bool store_address_was_leased(struct store *store, const struct network *network,
+                              const struct in6_addr *address)
+{
+    struct prefix block;
+    if (!netip_is4(address) || !prefix_parse(network->prefix, &block))
+        return true;
+    const int64_t number = (int64_t)ntohl(netip_to4(address).s_addr) - block.first;
+    return number < FIRST_ADDRESS || lease_last(store, network->id, number, number + 1) >= 0 ||
+           lease_last(store, claims_of(network->id), number, number + 1) >= 0;
+}
 
 int address_take(struct store *store, const struct network *network, int64_t owner_id,
                  char **ret_address, struct err *err)

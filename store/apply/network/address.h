@@ -24,9 +24,10 @@ bool prefix_parse(const char *text, struct prefix *ret_prefix);
 /* Check a cluster's pool: an IPv4 range of /8 to /18. */
 int pool_validate(const char *pool, struct err *err);
 
-/* Give network @network_id a free block of @pool: a new string. ERR_NOSPACE when none is left. */
-int prefix_take(struct store *store, const char *pool, int64_t network_id, char **ret_prefix,
-                struct err *err);
+/* Give network @network_id a block of the pool that is free, also outside the cluster: a new
+ * string. ERR_NOSPACE when none is left. */
+int prefix_take(struct store *store, const struct cluster *cluster, int64_t network_id,
+                char **ret_prefix, struct err *err);
 
 /* Check that network @name may have the range @text of its own: an IPv4 prefix of /8 to /29 that
  * meets neither the cluster's pool nor another network; and @ip_range, "" or a part of it. */

@@ -126,7 +126,7 @@ static int create(struct apply *apply, struct network *network, bool ipv6, struc
         check(store_get(apply->store, TABLE_CLUSTER, 1, &cluster) == 0);
         free(network->prefix);
         network->prefix = NULL;
-        rv = prefix_take(apply->store, cluster.pool, network->id, &network->prefix, err);
+        rv = prefix_take(apply->store, &cluster, network->id, &network->prefix, err);
     }
     if (rv == 0 && ipv6) {
         cleanup_free char *asked = steal(&network->prefix6);

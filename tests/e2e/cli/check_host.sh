@@ -6,12 +6,17 @@ LAB_PROFILES= # each case adds what it is about
 
 begin check-host 0
 host_net 1
+in_host 1 ip -batch - <<END
+route add 10.0.0.0/8 via $PREFIX.254
+route add 169.254.0.0/16 dev eth0
+route add default dev eth0 table 51820
+END
 look() { in_host 1 "$WHERRY" check-host --data "$LAB_DATA/1" "$@"; }
 result() { look --json 2>/dev/null | jq -r --arg w "$1" '.[] | select(.what == $w) | .result' | sort -u; }
 is() { [ "$1" = "$2" ] || { echo "got '$1', wanted '$2'"; return 1; }; }
 test_case "this machine can be one" look
 look --json >"$LAB_RUN/checks"
-for what in kernel overlayfs "control groups" network "OCI runtime" container build backups HAProxy encryption disk address ports firewall; do
+for what in kernel overlayfs "control groups" network "OCI runtime" container build backups HAProxy encryption disk address claims ports firewall; do
     test_case "$what" is "$(jq -r --arg w "$what" '.[] | select(.what == $w) | .result' "$LAB_RUN/checks" | sort -u)" ok
 done
 test_case "restic and WireGuard have one line each" \
@@ -107,9 +112,36 @@ test_case "a port that is taken" says "failed  *ports  *7400/tcp .traffic betwee
 test_case "that of the tunnel, too" says "ports  *4789/udp.* is in use by python3" look
 test_case "is a reason" says "this machine cannot be a node: 2 required checks failed" look
 kill "$(cat "$LAB_RUN/server")"
-in_host 1 ip addr add 10.200.1.1/24 dev lo
-test_case "an address where containers are to be" is "$(result "addresses of containers")" warning
-in_host 1 ip addr del 10.200.1.1/24 dev lo
+host_net 3
+in_host 3 ip -batch - <<END
+address add 10.200.1.1/24 dev lo
+route add 10.201.0.0/16 dev eth0 table 9
+route add 240.86.3.0/24 dev eth0 table 9
+route add 169.254.1.1 dev eth0
+route add 192.0.2.0/24 dev eth0 proto 87
+rule add priority 3 lookup 9
+rule add priority 100 fwmark 0x400000/0x400000 lookup 9
+rule add priority 101 lookup $((0x57480002))
+link add wherry1 type bridge
+link add wvpn type bridge
+link add overlay type vxlan id 5 dstport 4789
+END
+in_host 3 unshare -m sh -c 'mount -t tmpfs none /run && mkdir -p /run/systemd/resolve &&
+    echo nameserver 10.202.0.53 >/run/systemd/resolve/resolv.conf && exec "$@"' - "$WHERRY" check-host --data "$LAB_DATA/3" >"$LAB_RUN/crowded" 2>&1
+while IFS='|' read -r what pattern; do test_case "it names $what" prints "$pattern" cat "$LAB_RUN/crowded"; done <<'END'
+an address in the pool|warning +addresses of containers .*address 10.200.1.1
+a route in the pool|warning +addresses of containers .*route 10.201.0.0/16
+a name server behind systemd-resolved|addresses of containers .*name server 10.202.0.53
+a route among the nodes' addresses|warning +claims +route 240.86.3.0/24
+a route to the gateway's address|warning +claims +route 169.254.1.1
+a route with our protocol|warning +claims .*protocol 87
+a rule that ours cannot precede|warning +claims +routing rule 3 comes before
+a rule for our marks|warning +claims +routing rule 100 also matches
+a rule for our tables|warning +claims .*routing table 1464336386
+a device with our name|failed +claims +device wherry1
+a device with our prefix|warning +claims .*device wvpn
+a VXLAN device on our port|warning +claims +VXLAN device overlay
+END
 offers() { WHERRY_WIREGUARD=$1 look | grep -E "ok +encryption .*$2"; }
 test_case "wireguard-go is found" offers userspace "use wireguard-go"
 test_case "a machine without WireGuard is told what to install" offers none "not available: install"
@@ -124,7 +156,7 @@ test_case "no address" is "$(result address)" failed
 
 host_up 2
 cluster_form 2
-test_case "a member can be one" in_host 2 "$WHERRY" check-host --data "$LAB_DATA/2"
+test_case "a member can be one" prints "ok +claims" in_host 2 "$WHERRY" check-host --data "$LAB_DATA/2"
 
 # The tunnel's link is there, and cannot come up.
 wait_for 20 "the tunnel" in_host 2 ip link show wherry0

@@ -18,6 +18,7 @@
 #include "runtime/container/oci/oci.h"
 #include "runtime/net/fastpath/fastpath.h"
 #include "runtime/net/host_address.h"
+#include "runtime/net/host_survey.h"
 #include "runtime/net/listeners.h"
 #include "runtime/net/net_config_watch.h"
 #include "runtime/net/netns.h"
@@ -149,6 +150,14 @@ int netwatch_open(int bus, struct err *err)
 {
     (void)bus, (void)err;
     return eventfd(0, EFD_CLOEXEC); /* nobody else changes the network */
+}
+
+int host_survey_init(struct host_survey *survey, const struct network_prefix *ranges, size_t n,
+                     struct err *err)
+{
+    (void)ranges, (void)n, (void)err;
+    *survey = (struct host_survey){0};
+    return 0;
 }
 
 int host_address_find6(struct in_addr beside, const struct in6_addr *current, struct in6_addr *ret,

@@ -55,20 +55,50 @@ static void refuses_what_is_no_range(void **state)
     };
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         struct err err = {0};
-        assert_int_equal(pool_check(bad[i], &err), ERR_INVALID);
-        assert_true(err.msg[0]);
+        const char *pool;
+        assert_int_equal(pool_choose(bad[i], &(struct host_survey){0}, &pool, &err),
+                         *bad[i] ? ERR_INVALID : 0);
         assert_false(pool_contains(bad[i], ip("10.192.0.1")));
+    }
+}
+
+static void chooses_a_pool_with_room(void **state)
+{
+    (void)state;
+    static const struct {
+        enum use_kind kind;
+        const char *range, *wanted, *chosen;
+    } cases[] = {
+        {USE_LAN, "10.200.0.0/16", "", "10.192.0.0/10"},
+        {USE_ROUTE, "10.0.0.0/8", "", "10.192.0.0/10"},
+        {USE_ROUTE, "10.192.0.0/10", "", "10.64.0.0/10"},
+        {USE_LAN, "10.224.0.0/11", "", "10.64.0.0/10"},
+        {USE_LAN, "10.0.0.0/8", "", "172.24.0.0/14"},
+        {USE_LAN, "10.224.0.0/11", "10.192.0.0/10", "10.192.0.0/10"},
+        {USE_LAN, "10.0.0.0/8", "10.192.0.0/10", "none"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct address_use use = {.kind = cases[i].kind};
+        const struct host_survey survey = {.uses = &use, .uses_n = 1};
+        const char *pool = "none";
+        struct err err;
+        assert_true(netprefix_parse(cases[i].range, &use.range));
+        pool_choose(cases[i].wanted, &survey, &pool, &err);
+        assert_string_equal(pool, cases[i].chosen);
     }
 }
 
 static void refuses_the_networks_of_this_machine(void **state)
 {
     (void)state;
+    cleanup_host_survey struct host_survey survey = {0};
     struct err err = {0};
+    const char *pool;
+    assert_int_equal(pool_survey("", &survey, &err), 0);
     /* Loopback is everywhere. */
-    assert_int_equal(pool_check("127.0.0.0/8", &err), ERR_CONFLICT);
-    assert_int_equal(pool_check("127.0.0.0/16", &err), ERR_CONFLICT);
-    assert_int_equal(pool_check("198.18.0.0/15", &err), 0);
+    assert_int_equal(pool_choose("127.0.0.0/8", &survey, &pool, &err), ERR_CONFLICT);
+    assert_int_equal(pool_choose("127.0.0.0/16", &survey, &pool, &err), ERR_CONFLICT);
+    assert_int_equal(pool_choose("198.18.0.0/15", &survey, &pool, &err), 0);
 }
 
 int main(void)
@@ -76,6 +106,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(contains_what_the_prefix_covers),
         cmocka_unit_test(refuses_what_is_no_range),
+        cmocka_unit_test(chooses_a_pool_with_room),
         cmocka_unit_test(refuses_the_networks_of_this_machine),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,6 +3,7 @@
  * replaced: the file is part of this program, so that its timer fires when the test says so. */
 #include "tests/unit/store/world.h"
 
+#include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/task/agent/agent.h"
 #include "tests/unit/node/controllers.h"
 
@@ -19,6 +20,7 @@ static struct net_job *running;
 #include "node/task/network/netsync.c" /* NOLINT(bugprone-suspicious-include) */
 
 static struct daemon d;
+static struct member_parts member_parts;
 static struct task_parts task_parts;
 static struct netsync *netsync;
 static int reads; /* of the state */
@@ -78,7 +80,8 @@ static void run_next_job(void)
 static int set_up(void **state)
 {
     world_setup(state);
-    d = (struct daemon){.store = ((struct world *)*state)->store, .task = &task_parts};
+    d = (struct daemon){
+        .store = ((struct world *)*state)->store, .task = &task_parts, .member = &member_parts};
     assert_int_equal(uv_loop_init(&d.loop), 0);
     the_loop = &d.loop;
     turn_ms = 0;
