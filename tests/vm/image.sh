@@ -156,7 +156,7 @@ add_iptables() {
     local name
     tools xtables-nft-multi
     for name in ip{,6}tables{,-nft}{,-restore,-save}; do ln -s xtables-nft-multi "$root/usr/sbin/$name"; done
-    cp -a --parents /usr/lib/*/xtables "$root"
+    cp -r --parents /usr/lib/*/xtables "$root"
     add_modules nft_compat xt_{addrtype,comment,connmark,conntrack,mark,tcpudp,MASQUERADE}
 }
 
@@ -167,7 +167,7 @@ add_lab() {
     tools tar timeout find nsenter unshare jq curl flock sort cksum sha256sum stat date sed grep xargs mktemp realpath \
         ss tc bridge wg wireguard-go tcpdump iperf3 wrk pgrep taskset chattr mkfs.xfs
     ln -sf bash "$root/bin/sh" # busybox would run its own ip
-    add_modules wireguard sch_ingress cls_bpf nf_conntrack_bridge xfs
+    add_modules nfnetlink_log nft_log wireguard sch_ingress cls_bpf nf_conntrack_bridge xfs
     add_iptables
     [ -z "${LAB_SLEEP:-}" ] || add_sleep
     [ -z "${LAB_CRI:-}" ] || add_cri

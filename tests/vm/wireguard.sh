@@ -4,10 +4,10 @@
 # The kernel's WireGuard, in one QEMU guest: the device's unit tests, then the scripts named
 # kernel_*.sh, whose hosts are network namespaces there.
 #
-#   tests/vm/wireguard.sh [unit|lan|relay|fast]...      (root; default: all)
+#   tests/vm/wireguard.sh [unit|lan|relay|fast|probes]...      (root; default: all)
 cd "$(dirname "$0")/../.." || exit 2
 . tests/vm/lib.sh
-[ $# -gt 0 ] || set -- unit lan relay fast
+[ $# -gt 0 ] || set -- unit lan relay fast probes
 command='status=0'
 for part; do
     if [ "$part" = unit ]; then

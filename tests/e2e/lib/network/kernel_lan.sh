@@ -29,7 +29,7 @@ capture() {
 captured() { tcpdump -Z root -nr "$LAB_RUN/capture" "$1" | grep .; }
 no_plain_text() {
     exits 1 grep -qa "$marker" "$LAB_RUN/capture" &&
-        lacks '^[0-9]' tcpdump -Z root -nr "$LAB_RUN/capture" 'udp port 4789 or net 10.192.0.0/10 or net 240.0.0.0/8'
+        lacks '^[0-9]' tcpdump -Z root -nr "$LAB_RUN/capture" 'udp port 4789 or net 10.192.0.0/10 or net 240.87.0.0/16 or net 240.88.0.0/16'
 }
 only_wireguard() { capture "$2" reads "$1" "$2" && captured 'udp port 7400' >/dev/null && no_plain_text; }
 
