@@ -8,8 +8,13 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/network/mesh/nat_traversal.h"
+#include "runtime/net/firewall/nft_table.h"
+#include "runtime/net/firewall/other_firewalls.h"
 #include "runtime/net/host_routes.h"
+#include "runtime/net/netlink.h"
 #include "runtime/net/netname.h"
+
+#include <linux/netlink.h>
 
 enum {
     /* After a new key, a busy tunnel starts a handshake at once, and so does the peer when it
@@ -31,6 +36,7 @@ struct device_job {
     struct wireguard_peer *peers;
     struct wireguard_endpoint *last_endpoints; /* in step with peers */
     char *cgroup_parent;
+    uint32_t opened_generation; /* as in struct mesh */
 
     enum wireguard_kind support;
     struct wireguard_key public_key;
@@ -73,6 +79,22 @@ static void configure(struct device_job *job)
     wireguard_status_release(&before);
 }
 
+/* On other nodes, the container network does this. */
+static void open_firewalls(struct device_job *job)
+{
+    cleanup_netlink struct netlink *nl = NULL;
+    struct foreign foreign;
+    struct err unread; /* without nftables, there is nothing to open */
+    char advice[FOREIGN_TEXT];
+    uint32_t generation;
+    if (netlink_open(NETLINK_NETFILTER, &nl, &unread) < 0 ||
+        nft_generation(nl, &generation, &unread) < 0 || generation == job->opened_generation ||
+        other_firewalls_scan(nl, true, &foreign, &unread) < 0)
+        return;
+    other_firewalls_set_mesh(&foreign, job->config.port, advice);
+    job->opened_generation = generation;
+}
+
 static void work(void *arg)
 {
     struct device_job *job = arg;
@@ -91,8 +113,10 @@ static void work(void *arg)
         configure(job);
     if (job->config.peers_n > 0 || !job->configure)
         wireguard_read(job->config.run_dir, &job->status, &unread);
-    if (job->forward && job->status.kind != WIREGUARD_NONE && job->err.code == 0)
+    if (job->forward && job->status.kind != WIREGUARD_NONE && job->err.code == 0) {
         file_write_kernel("/proc/sys/net/ipv4/conf/" NETNAME_MESH "/forwarding", "1", &job->err);
+        open_firewalls(job);
+    }
 }
 
 static void take_status(struct mesh *m, const struct wireguard_status *status)
@@ -147,6 +171,7 @@ static void done(void *arg)
         m->publish_ms = clock_boot_ms() + PUBLISH_DELAY_MS;
     m->public_key = job->public_key;
     m->mtu = job->config.mtu;
+    m->opened_generation = job->opened_generation;
     take_status(m, &job->status);
     m->probed = true;
     note_error(m, job->err.code ? &job->err : &job->save_err);
@@ -182,6 +207,7 @@ static struct device_job *new_job(struct mesh *m)
         .configure = m->probed, /* before that, who is listed is not known */
         .create = m->admitted,
         .forward = d->witness,
+        .opened_generation = m->opened_generation,
         .own_address = d->ip.s_addr ? netip_from4(d->ip) : d->ip6,
         .addresses = {netname_mesh_address((uint32_t)d->id),
                       netname_relay_address((uint32_t)d->id)},

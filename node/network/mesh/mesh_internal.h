@@ -86,6 +86,8 @@ struct mesh {
     char error[240];             /* why the device is not set up correctly, or "" */
 
     char *firewall; /* the command given to mesh_on_firewall(); may be NULL */
+    /* On a witness, the generation of nftables at which other firewalls were last opened. */
+    uint32_t opened_generation;
 
     struct mesh_file file;      /* the contents that the file should have */
     struct mesh_file stored;    /* the contents that are on disk */
