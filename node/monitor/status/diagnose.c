@@ -113,7 +113,8 @@ static void judge_way(const struct network_way *way, int64_t now_ms, struct heal
     cleanup_free char *pair = str_printf("%s, %s", first ? way->from : way->to,
                                          first ? way->to : way->from); /* as the other says it */
     cleanup_free char *how =
-        str_printf("make sure %s/udp is open; see 'wherry network status' for all paths",
+        str_printf("make sure %s/udp is open, and that both nodes answer pings on wherry0; see "
+                   "'wherry network status' for all paths",
                    way->encrypted ? "7400" : "4789");
     diagnose_encryption_way(way, pair, to);
     bool tried = way->since_ms > 0 || way->lost_percent == 100;

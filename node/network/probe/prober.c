@@ -45,9 +45,6 @@ struct prober {
     int64_t next_sweep_ms; /* 0: none is planned */
     int64_t next_round_ms;
     int64_t changes, changed_ms; /* netsync_changes(), and when it was seen to differ */
-    int64_t cause_ms;            /* when causes were last looked for */
-    int64_t routed_ms;           /* when the node last had a default route; 0: it never had one */
-    bool has_default_route;
     struct prober_waiter *waiters;
     size_t waiters_n;
 };
@@ -63,7 +60,7 @@ struct round {
     struct round_item *items;
     size_t items_n;
     int64_t wall_ms;
-    bool has_run, has_default_route;
+    bool has_run;
 };
 
 static void sweep_within(struct prober *p, int64_t ms)
@@ -101,7 +98,6 @@ static bool is_due(const struct prober *p, const struct survey_path *path, int64
 /* One broken path is enough to say, and the others would each take a timeout. */
 static void choose_paths(struct prober *p, struct round *round, int64_t now_ms)
 {
-    const bool cause_is_old = p->cause_ms < p->changed_ms || now_ms - p->cause_ms > CAUSE_MS;
     const struct survey_path *broken = NULL;
     for (size_t i = 0; i < p->survey.paths_n && !broken; i++)
         broken = is_broken(&p->survey.paths[i]) ? &p->survey.paths[i] : NULL;
@@ -109,6 +105,8 @@ static void choose_paths(struct prober *p, struct round *round, int64_t now_ms)
         struct survey_path *path = &p->survey.paths[i];
         if ((broken && path != broken) || !is_due(p, path, now_ms))
             continue;
+        const int64_t cause_ms = path->history.cause_ms;
+        const bool cause_is_old = cause_ms < p->changed_ms || now_ms - cause_ms > CAUSE_MS;
         path->probe.open_links = path->history.open_links;
         path->probe.wants_cause = path->history.last.verdict > PATH_OPEN &&
                                   now_ms - path->history.since_ms >= SURVEY_CONFIRM_MS &&
@@ -158,7 +156,6 @@ static void work_round(void *arg)
     if (path_probes_open(&round->prober->survey.node, &round->prober->trap, &probes, &err) < 0)
         return;
     round->has_run = true;
-    round->has_default_route = path_probes_have_default_route(probes);
     for (size_t i = 0; i < round->items_n; i++) {
         struct round_item *item = &round->items[i];
         item->began_ms = clock_boot_ms();
@@ -202,15 +199,13 @@ static void done_round(void *arg)
         if (!items[i].ended_ms)
             continue;
         const bool was_confirmed = !is_suspect(path);
+        if (path->probe.wants_cause) {
+            path->history.cause_ms = items[i].began_ms;
+            path->history.last.cause[0] = '\0';
+        }
         survey_report_note(&path->history, &items[i].result, items[i].began_ms, items[i].ended_ms);
         path->history.is_confirmed &= was_confirmed || path->probe.wants_cause;
-        if (path->probe.wants_cause)
-            p->cause_ms = now_ms;
     }
-    if (round->has_run)
-        p->has_default_route = round->has_default_route;
-    if (p->has_default_route)
-        p->routed_ms = now_ms;
     p->next_round_ms = has_failure(p, false) ? now_ms + AGAIN_MS : 0;
     if (is_complete || !round->has_run)
         end_sweep(p);
@@ -367,14 +362,7 @@ void prober_diagnose(struct daemon *d, bool is_detailed, struct health_reply *to
     if (!p || p->survey.paths_n == 0)
         return;
     survey_report_add(&p->survey, d->name, is_detailed, now_ms, to);
-    if (!is_detailed || has_failure(p, true))
-        return;
-    if (p->routed_ms && !p->has_default_route && now_ms - p->routed_ms < SURVEY_RECENT_MS) {
-        diagnose_add(
-            to, REASON_PROBE_FAILED, FINDING_WARNING, "network", d->name,
-            "restore it; if you have removed it on purpose, this warning ends within an hour",
-            "it has lost its default route, so clients beyond its links get no replies");
-    } else if (p->is_sweeping) {
+    if (is_detailed && p->is_sweeping && !has_failure(p, true)) {
         diagnose_add(to, REASON_PROBE_FAILED, FINDING_NOTE, "member", d->name,
                      "ask again in a few seconds", "its probes have no result yet");
         free(to->findings[to->findings_n - 1].condition);

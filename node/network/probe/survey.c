@@ -261,6 +261,11 @@ static void add_tunnel_path(struct surveyor *s, const struct surveyed_task *t)
 static void add_outside_path(struct surveyor *s, struct path_probe probe, const char *title,
                              bool is_optional, bool has_ipv6)
 {
+    if (probe.kind != PATH_NODE && netip_is_none(&probe.address))
+        add_path(s,
+                 (struct survey_path){.probe = {.kind = PATH_OUTWARD, .six = !s->daemon->ip.s_addr},
+                                      .title = str_copy("clients on the internet cannot connect"),
+                                      .is_optional = true});
     for (int six = 0; six <= has_ipv6; six++) {
         probe.six = six;
         add_path(s,

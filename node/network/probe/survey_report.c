@@ -109,6 +109,9 @@ static const char *advice_for(const struct survey_path *path, enum path_severity
     const struct path_result *r = &path->history.last;
     if (severity == SEVERITY_NOTE)
         return "";
+    if (path->probe.kind == PATH_OUTWARD)
+        return "see 'ip rule' and 'ip route'; if you have no such clients, this warning ends "
+               "within an hour";
     if (path->host)
         return "run 'wherry ingress renew' with that host name";
     if (r->verdict == PATH_CLOSED && !path->is_optional)
@@ -124,30 +127,46 @@ static const char *advice_for(const struct survey_path *path, enum path_severity
     return "see the findings about the other node, if there are any, and its firewall";
 }
 
+/* One finding stands for all failures of a group. */
+static enum path_verdict group_of(const struct survey_path *path)
+{
+    return path->probe.kind == PATH_OUTWARD ? PATH_OPEN : path->history.last.verdict;
+}
+
+static const struct survey_path *find_worst(const struct survey *survey, enum path_verdict group,
+                                            int64_t now_ms)
+{
+    const struct survey_path *worst = NULL;
+    for (size_t i = 0; i < survey->paths_n; i++) {
+        const struct survey_path *path = &survey->paths[i];
+        if (path->history.is_confirmed && group_of(path) == group &&
+            survey_report_severity(path, now_ms) >
+                (worst ? survey_report_severity(worst, now_ms) : SEVERITY_NONE))
+            worst = path;
+    }
+    return worst;
+}
+
 void survey_report_add(const struct survey *survey, const char *name, bool is_detailed,
                        int64_t now_ms, struct health_reply *to)
 {
     static const char *const levels[] = {[SEVERITY_NOTE] = FINDING_NOTE,
                                          [SEVERITY_WARNING] = FINDING_WARNING,
                                          [SEVERITY_BROKEN] = FINDING_BROKEN};
-    const struct survey_path *worst = NULL;
-    enum path_severity severity = SEVERITY_NONE;
-    cleanup_buf struct buf text = BUF_INIT;
-    for (size_t i = 0; i < survey->paths_n; i++) {
-        const struct survey_path *path = &survey->paths[i];
-        if (path->history.is_confirmed && survey_report_severity(path, now_ms) > severity) {
-            worst = path;
-            severity = survey_report_severity(path, now_ms);
-        }
+    for (enum path_verdict group = PATH_OPEN; group <= PATH_BROKEN; group++) {
+        const struct survey_path *worst = find_worst(survey, group, now_ms);
+        const enum path_severity severity =
+            worst ? survey_report_severity(worst, now_ms) : SEVERITY_NONE;
+        cleanup_buf struct buf text = BUF_INIT;
+        if (!worst || (!is_detailed && severity != SEVERITY_BROKEN))
+            continue;
+        if (!is_detailed)
+            buf_puts(&text, "some connections through this node fail");
+        else if (group == PATH_BROKEN || worst->probe.kind == PATH_OUTWARD)
+            put_failure(worst, &text);
+        else
+            put_closed(survey, worst, &text);
+        diagnose_add(to, REASON_PROBE_FAILED, levels[severity], "member", name,
+                     is_detailed ? advice_for(worst, severity) : "ask an admin", "%s", text.data);
     }
-    if (!worst || (!is_detailed && severity != SEVERITY_BROKEN))
-        return;
-    if (!is_detailed)
-        buf_puts(&text, "some connections through this node fail");
-    else if (worst->history.last.verdict == PATH_BROKEN)
-        put_failure(worst, &text);
-    else
-        put_closed(survey, worst, &text);
-    diagnose_add(to, REASON_PROBE_FAILED, levels[severity], "network", name,
-                 is_detailed ? advice_for(worst, severity) : "ask an admin", "%s", text.data);
 }

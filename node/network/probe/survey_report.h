@@ -32,8 +32,8 @@ void survey_report_note(struct path_history *history, const struct path_result *
 /* Return how bad the last result of @path is at @now_ms, whether or not it is confirmed. */
 enum path_severity survey_report_severity(const struct survey_path *path, int64_t now_ms);
 
-/* Add a finding about the node @name for the worst confirmed result in @survey, if there is one.
- * Unless @is_detailed, it names no task and no rule. */
+/* Add a finding about the node @name for each kind of confirmed failure in @survey.
+ * Unless @is_detailed, they name no task and no rule. */
 void survey_report_add(const struct survey *survey, const char *name, bool is_detailed,
                        int64_t now_ms, struct health_reply *to);
 

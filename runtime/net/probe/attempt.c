@@ -29,7 +29,7 @@ struct injection {
     const struct attempt_kit *kit;
     const struct attempt *attempt;
     struct attempt_result result;
-    bool is_over, needs_reset;
+    bool is_over, needs_reset, has_ended;
 };
 
 /* A reply may also take the route that this node's own packets to the client take. */
@@ -47,7 +47,8 @@ static void on_trapped(void *arg, const struct nflog_packet *packet)
     const struct attempt *a = j->attempt;
     const struct netdevs *devs = j->kit->network.devs;
     const struct syn_packet seen = syn_read(&a->syn, packet->data, packet->len);
-    if (j->is_over || seen.event == SYN_UNRELATED)
+    j->has_ended |= seen.event == SYN_ENDED;
+    if (j->is_over || seen.event == SYN_UNRELATED || seen.event == SYN_ENDED)
         return;
     if (seen.event == SYN_SENT) {
         const struct netdev *out = netdevs_by_index(devs, packet->out);
@@ -85,8 +86,15 @@ static struct attempt_result attempt_arrival(const struct attempt_kit *kit, cons
            is_readable_by(kit->log,
                           sent_ms + (j.result.outcome == ATTEMPT_LOST ? a->reply_ms : a->pass_ms)))
         nflog_read(kit->log, on_trapped, &j);
-    if (j.needs_reset)
-        inject(kit, a, true);
+    if (!j.needs_reset || !inject(kit, a, true) || a->ends_here ||
+        j.result.outcome != ATTEMPT_ARRIVED)
+        return j.result;
+    /* The reset also shows whether the firewall admits more than a connection's first packet. */
+    for (const int64_t end_ms = clock_boot_ms() + a->pass_ms;
+         !j.has_ended && is_readable_by(kit->log, end_ms);)
+        nflog_read(kit->log, on_trapped, &j);
+    if (!j.has_ended)
+        j.result.outcome = ATTEMPT_STOPPED;
     return j.result;
 }
 

@@ -21,6 +21,13 @@ struct in6_addr entrance_stranger(bool six)
     return address;
 }
 
+struct in6_addr entrance_internet(bool six)
+{
+    struct in6_addr address;
+    check(netip_parse(six ? "2000::87" : "87.87.87.87", &address));
+    return address;
+}
+
 bool entrance_is_inward(const struct netdev *link)
 {
     return link && (str_equal(link->name, NETNAME_TUNNEL) || netname_is_port_name(link->name));
@@ -29,13 +36,14 @@ bool entrance_is_inward(const struct netdev *link)
 static enum entrance_rank rank_entrance(struct netlink *nl, const struct entrance_search *search,
                                         const struct netdev *link, const struct netaddress *address)
 {
-    const struct fib_query outward = {.to = entrance_stranger(search->six), .out = link->index};
+    const struct fib_query outward = {.to = entrance_internet(search->six), .out = link->index};
     if (!link->up || (link->type != ARPHRD_ETHER && link->type != ARPHRD_NONE) ||
         netip_is4(&address->address) == search->six || address->scope != RT_SCOPE_UNIVERSE ||
         address->flags & IFA_F_TENTATIVE ||
         (!netip_is_none(&search->only) && !netip_equal(&address->address, &search->only)))
         return RANK_NONE;
-    if (fib_lookup(nl, outward).has_gateway)
+    const struct fib_route route = fib_lookup(nl, outward);
+    if (!netip_is_none(&route.gateway))
         return RANK_GATEWAY;
     if (netip_equal(&address->address, &search->own))
         return RANK_OWN;

@@ -36,6 +36,10 @@ size_t entrances_find(struct netlink *nl, const struct entrance_search *search,
 /* Return CLAIM_PROBE_CLIENT, or with @six CLAIM_PROBE_CLIENT6. */
 struct in6_addr entrance_stranger(bool six);
 
+/* Return an address that takes the default route, even where reserved ranges have a null route. It
+ * is only for looking up routes. */
+struct in6_addr entrance_internet(bool six);
+
 /* Return true if @link, which may be NULL, leads to tasks. */
 bool entrance_is_inward(const struct netdev *link);
 

@@ -17,10 +17,11 @@ static void on_fib_route(const struct nlmsghdr *msg, void *arg)
         return;
     const struct rtmsg *info = mnl_nlmsg_get_payload(msg);
     netlink_attributes(msg, sizeof(*info), attrs, RTA_TABLE);
-    *(struct fib_route *)arg = (struct fib_route){.out = netlink_u32(attrs[RTA_OIF]),
-                                                  .table = netlink_u32(attrs[RTA_TABLE]),
-                                                  .is_unicast = info->rtm_type == RTN_UNICAST,
-                                                  .has_gateway = attrs[RTA_GATEWAY] != NULL};
+    struct fib_route *route = arg;
+    *route = (struct fib_route){.out = netlink_u32(attrs[RTA_OIF]),
+                                .table = netlink_u32(attrs[RTA_TABLE]),
+                                .is_unicast = info->rtm_type == RTN_UNICAST};
+    netlink_address(attrs[RTA_GATEWAY], &route->gateway);
 }
 
 static uint8_t family_of(const struct in6_addr *address)
@@ -56,6 +57,27 @@ struct fib_route fib_lookup(struct netlink *nl, struct fib_query query)
     mnl_attr_put_u32(msg, RTA_MARK, query.mark);
     netlink_dump_run(nl, on_fib_route, &route, &rejected);
     return route;
+}
+
+static void on_fib_neighbor(const struct nlmsghdr *msg, void *arg)
+{
+    if (!msg || mnl_nlmsg_get_payload_len(msg) < sizeof(struct ndmsg))
+        return;
+    const struct ndmsg *info = mnl_nlmsg_get_payload(msg);
+    *(bool *)arg = info->ndm_state & (NUD_FAILED | NUD_INCOMPLETE);
+}
+
+bool fib_is_gateway_silent(struct netlink *nl, const struct fib_route *route)
+{
+    const struct ndmsg info = {.ndm_family = family_of(&route->gateway),
+                               .ndm_ifindex = (int)route->out};
+    bool is_silent = false;
+    struct err unknown;
+    struct nlmsghdr *msg = netlink_dump(nl, RTM_GETNEIGH, &info, sizeof(info));
+    msg->nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK;
+    netlink_put_address(msg, NDA_DST, &route->gateway);
+    netlink_dump_run(nl, on_fib_neighbor, &is_silent, &unknown);
+    return is_silent;
 }
 
 struct in6_addr fib_address_in(const struct network_prefix *subnet)

@@ -23,12 +23,16 @@ struct fib_query {
 struct fib_route {
     uint32_t out; /* the index of its link; 0: the packet would be rejected */
     uint32_t table;
-    bool is_unicast; /* it leads to another host */
-    bool has_gateway;
+    bool is_unicast;         /* it leads to another host */
+    struct in6_addr gateway; /* or zero */
 };
 
 /* Return the route for @query. */
 struct fib_route fib_lookup(struct netlink *nl, struct fib_query query);
+
+/* Return true if the kernel has asked in vain for the link-layer address of the gateway of @route.
+ */
+bool fib_is_gateway_silent(struct netlink *nl, const struct fib_route *route);
 
 /* Return an address near the end of @subnet, but not the last one, which is often a router's. */
 struct in6_addr fib_address_in(const struct network_prefix *subnet);

@@ -22,6 +22,7 @@ enum {
     TRIES = 2,
     PASS_MS = 25, /* the kernel usually handles a packet within the call that injects it */
     QUICK_PASS_MS = 2,
+    MEDIUM_BYTES = 500, /* every link carries this */
 };
 
 struct path_probes {
@@ -88,11 +89,6 @@ static struct fib_route route_to(const struct path_probes *p, struct in6_addr ad
     return fib_lookup(p->kit.network.route, (struct fib_query){.to = address});
 }
 
-bool path_probes_have_default_route(const struct path_probes *p)
-{
-    return route_to(p, entrance_stranger(false)).out != 0;
-}
-
 /* Returns false if this kernel does not let packets be injected and trapped. */
 static bool set_trap(struct path_probes *p)
 {
@@ -140,8 +136,9 @@ static struct trial try_sizes(struct path_probes *p, struct attempt attempt)
     const struct trial large = try_times(p, attempt, TRIES);
     if (!has_failed(&large))
         return small;
-    /* The size is not the reason if the firewall limits the rate of connections. */
-    const struct trial again = try_times(p, small.attempt, 1);
+    /* The firewall may only limit the rate of connections, or refuse a SYN that has data. */
+    attempt.syn.bytes = MEDIUM_BYTES;
+    const struct trial again = try_times(p, attempt, 1);
     return has_failed(&again) ? small : large;
 }
 
@@ -327,6 +324,41 @@ static void run_outside(struct path_probes *p, const struct path_probe *probe,
         conclude_with(p, probe, ret->verdict, &worst, ret);
 }
 
+/* A node that has never had a default route may not be meant to have one. */
+static void run_outward(struct path_probes *p, const struct path_probe *probe,
+                        struct path_result *ret)
+{
+    struct netlink *nl = p->kit.network.route;
+    const struct entrance_search search = {&p->devs, &p->addresses, probe->six,
+                                           p->node->addresses[probe->six], in6addr_any};
+    struct entrance first[ENTRANCES_MAX];
+    char text[INET6_ADDRSTRLEN];
+    if (entrances_find(nl, &search, first) == 0)
+        return;
+    struct fib_query query = {.to = entrance_internet(probe->six), .from = first->address};
+    const struct fib_route taken = fib_lookup(nl, query);
+    query.out = first->link->index;
+    const struct fib_route direct = fib_lookup(nl, query);
+    const struct netdev *link = netdevs_by_index(&p->devs, taken.out);
+    ret->was_open = probe->open_links != 0;
+    ret->verdict = PATH_CLOSED;
+    if (!taken.is_unicast || !link) {
+        ret->verdict = ret->was_open ? PATH_CLOSED : PATH_UNTESTED;
+        str_fill(ret->cause, sizeof(ret->cause), "the node has lost its default route");
+    } else if (link != first->link && !netip_is_none(&direct.gateway) &&
+               (netip_is_none(&taken.gateway) || link->type != first->link->type)) {
+        snprintf(ret->cause, sizeof(ret->cause),
+                 "replies to those that come in on %s are routed to %s", first->link->name,
+                 link->name);
+    } else if (fib_is_gateway_silent(nl, &taken)) {
+        snprintf(ret->cause, sizeof(ret->cause), "the gateway %s does not answer",
+                 netip_text(&taken.gateway, text));
+    } else {
+        ret->verdict = PATH_OPEN;
+        ret->open_links = link_bit(link);
+    }
+}
+
 void path_probe_run(struct path_probes *p, const struct path_probe *probe, struct path_result *ret)
 {
     struct attempt attempt = {
@@ -342,6 +374,9 @@ void path_probe_run(struct path_probes *p, const struct path_probe *probe, struc
     case PATH_PORT:
     case PATH_INGRESS:
         run_outside(p, probe, attempt, ret);
+        break;
+    case PATH_OUTWARD:
+        run_outward(p, probe, ret);
         break;
     case PATH_LOOKUP:
         attempt.lookup = p->node->name;

@@ -26,6 +26,7 @@ enum path_probe_kind {
     PATH_TUNNEL,    /* from another node to a task here, and back into the tunnel */
     PATH_PORT,      /* from outside, through a published port, to a task */
     PATH_INGRESS,   /* from outside to the ingress */
+    PATH_OUTWARD,   /* from this node towards clients on the internet; nothing is sent */
     PATH_NODE,      /* from this node to @address, as the ingress connects */
     PATH_LOOKUP,    /* from a container to the name server */
     PATH_CONTAINER, /* from a container to @address */
@@ -84,9 +85,6 @@ void path_probes_close(struct path_probes *probes);
 
 /* Delete that table, and forget @memory. */
 void path_probes_clear(struct ruleset_memory *memory);
-
-/* Return true if this node has a route to clients on the internet. */
-bool path_probes_have_default_route(const struct path_probes *probes);
 
 /* Run @probe, and fill *@ret. */
 void path_probe_run(struct path_probes *probes, const struct path_probe *probe,

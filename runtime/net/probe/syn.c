@@ -96,6 +96,8 @@ static enum syn_event read_tcp(const struct syn *syn, const uint8_t *bytes, size
     memcpy(&tcp, bytes, sizeof(tcp));
     if (is_from(syn, &tcp))
         return SYN_SENT;
+    if (ntohs(tcp.th_sport) == syn->from_port && ntohl(tcp.th_seq) == (uint32_t)syn->origin + 1)
+        return SYN_ENDED;
     if (ntohs(tcp.th_dport) != syn->from_port || ntohl(tcp.th_ack) != (uint32_t)syn->origin + 1)
         return SYN_UNRELATED;
     const uint8_t *option = bytes + sizeof(tcp); /* Linux puts this one first */

@@ -46,7 +46,8 @@ struct syn {
 
 enum syn_event {
     SYN_UNRELATED,
-    SYN_SENT, /* the probe itself */
+    SYN_SENT,  /* the probe itself */
+    SYN_ENDED, /* the reset that ends it */
     SYN_ACCEPTED,
     SYN_REFUSED,
     SYN_TOO_BIG,

@@ -97,9 +97,8 @@ static void note_report(struct trace *t, const struct nlmsghdr *msg)
     netlink_bytes(attrs[NFTA_TRACE_RULE_HANDLE], &place.handle, sizeof(place.handle));
     place.handle = be64toh(place.handle);
     note_packet(t, attrs);
-    if (t->is_over)
-        return;
-    t->last.at.mark = ntohl(netlink_u32(attrs[NFTA_TRACE_MARK]));
+    if (!t->is_over)
+        t->last.at.mark = ntohl(netlink_u32(attrs[NFTA_TRACE_MARK]));
     if (!t->last.at.out || !t->last.at.in)
         t->routed = t->last.at;
     t->accepter = (struct rule_place){0};
@@ -192,7 +191,7 @@ static void explain_routing(const struct trace_network *network, const struct tr
     } else if (t->untracker.table[0]) {
         rule_text_describe(network->filter, &t->untracker, out);
         buf_puts(out, " may keep the probe from being tracked");
-    } else if (iptables_legacy_is_used(!netip_is4(&q.to))) {
+    } else if (!entrance_is_inward(exit) && iptables_legacy_is_used(!netip_is4(&q.to))) {
         buf_puts(out, "a rule of legacy iptables may drop the probe (see 'iptables-legacy -L -v')");
     }
 }

@@ -58,7 +58,7 @@ static void build_origin(struct nft_batch *b, enum syn_origin origin)
     /* A probe that a foreign rule has diverted goes no further. */
     rule = nft_rule(b, TRAP_CHAIN);
     trap_match_probe(rule);
-    match_field(rule, SYN_SEQ_AT, 4, UINT32_MAX, origin);
+    match_field(rule, SYN_SEQ_AT, 4, ~1U, origin); /* with the reset that ends it */
     nft_copy_to_group(rule, CLAIM_LOG_GROUP);
     match_device(rule, NFT_META_OIFNAME, NFT_CMP_NEQ, NETNAME_TUNNEL);
     match_device(rule, NFT_META_OIFNAME, NFT_CMP_NEQ, NETNAME_PORT_PREFIX "*");

@@ -119,6 +119,10 @@ breaks "an nftables rule between containers" by_name 1 \
 breaks "a routing rule that prohibits the pool" site 1 "ip rule add priority 100 to 10.192.0.0/10 prohibit" "ip rule del priority 100" \
     "n1.*routing rule 100 "
 breaks "a lost default route" afar 1 "ip route del default" "ip route add default via $PREFIX.9" "n1.*lost its default route"
+breaks "a dead gateway" afar 1 "ip route replace default via $PREFIX.77" "ip route replace default via $PREFIX.9" "n1.*the gateway $PREFIX.77 does not answer"
+breaks "an exit node" afar 1 "ip tuntap add tun0 mode tun; ip link set tun0 up; ip route add 0.0.0.0/1 dev tun0; ip route add 128.0.0.0/1 dev tun0" \
+    "ip link del tun0" "n1.*clients on the internet cannot connect.*routed to tun0"
+by_rule "a rule that admits only the first packet" port 1 "-I DOCKER-USER -i eth0 -m conntrack ! --ctstate NEW -j DROP" "n1.*-A DOCKER-USER -i eth0"
 breaks "a link that does not forward" port 1 "sysctl -qw net.ipv4.conf.eth0.forwarding=0" "sysctl -qw net.ipv4.conf.eth0.forwarding=1" \
     "net.ipv4.conf.eth0.forwarding is 0"
 breaks "a routing rule that sends containers into a VPN" port 1 \
@@ -135,6 +139,9 @@ breaks "a legacy rule" site 1 "iptables-legacy -I INPUT -p tcp --dport 443 -j DR
 is_harmless "forwarding being turned off" port 1 "sysctl -qw net.ipv4.ip_forward=0" "sysctl -qw net.ipv4.ip_forward=1"
 is_harmless "a strict rp_filter" port 2 "sysctl -qw net.ipv4.conf.all.rp_filter=1" "sysctl -qw net.ipv4.conf.all.rp_filter=2"
 is_harmless "a smaller MTU" port 1 "ip link set eth0 mtu 1400" "ip link set eth0 mtu 1500"
+is_harmless "a route against bogus addresses" afar 1 "ip route add blackhole 192.0.2.0/24" "ip route del blackhole 192.0.2.0/24"
+long_syn="PREROUTING -t raw -p tcp --syn -m length --length 129:65535 -j DROP"
+is_harmless "a rule against SYN floods" port 1 "iptables -I $long_syn" "iptables -D $long_syn"
 is_harmless "a banned client" port 1 "iptables -I DOCKER-USER -s 198.51.100.9 -j DROP" "iptables -D DOCKER-USER 1"
 
 # HAProxy serves another certificate than the cluster has stored.

@@ -136,9 +136,10 @@ encryption_is() { # nodes without IPv4 always encrypt
         'length == 2 and all(.up and (.encrypted // false) == ($mode == "on" or ($lan | contains(":"))))'
 }
 
-is_well() { # but for a disk that is slow
-    prints "All is well" w 1 status || { [[ ${profiles[*]} == *sd_card* ]] &&
-        w 1 status --json | jq -e '.[0].findings | all(.level == "note" or .reason == "disk_slow")'; }
+is_well() { # but for a disk that is slow, or a VPN that has just taken the default route
+    prints "All is well" w 1 status || w 1 status --json | jq -e --arg profiles "${profiles[*]}" '.[0].findings | all(.level == "note" or
+        (.reason == "disk_slow" and ($profiles | test("sd_card"))) or
+        ((tostring | test("clients on the internet.* routed to")) and ($profiles | test("exit_node|wg_quick|netbird"))))'
 }
 
 check_cluster() { # check_cluster ENCRYPTION

@@ -138,15 +138,16 @@ static void test_ways(void **state)
     assert_found(
         &reply, "broken",
         "broken network n1, n2: containers on one node cannot reach containers on the "
-        "other -> make sure 4789/udp is open; see 'wherry network status' for all "
-        "paths\n"
+        "other -> make sure 4789/udp is open, and that both nodes answer pings on wherry0; "
+        "see 'wherry network status' for all paths\n"
         "broken network n1, n5: published ports on one node do not reach containers on "
         "the other -> open 4789/udp in both directions; run 'wherry machine check' on both "
         "nodes to check their firewalls\n"
         "warning member n4: other nodes cannot connect to it, so it may be cut off when "
         "they restart -> run on that node: ufw allow 7400/tcp\n"
         "warning network n2, n3: 12% packet loss between them -> make sure 4789/udp is "
-        "open; see 'wherry network status' for all paths\n");
+        "open, and that both nodes answer pings on wherry0; see 'wherry network status' for "
+        "all paths\n");
 }
 
 /* --- the cluster ------------------------------------------------------------------------------ */
