@@ -21,7 +21,7 @@ test_case "and answer" wait_for 30 "the sites" all_answer
 # Every twentieth round leaves the sleeper time to fall asleep.
 ask() {
     local n=0
-    until [ -e "$LAB_RUN/stop" ]; do
+    while [ -d "$LAB_RUN" ] && [ ! -e "$LAB_RUN/stop" ]; do
         all_answer >"$LAB_RUN/answer" 2>&1 || { date +%T.%N && cat "$LAB_RUN/answer"; } >>"$LAB_RUN/unanswered"
         n=$((n + 1))
         [ $((n % 20)) != 0 ] || sleep 1.5
@@ -46,7 +46,10 @@ touch "$LAB_RUN/stop"
 wait $client
 all_were_answered() { [ ! -e "$LAB_RUN/unanswered" ] || { cat "$LAB_RUN/unanswered" && return 1; }; [ "$(cat "$LAB_RUN/asked")" -ge 20 ]; }
 test_case "no request failed" all_were_answered
-test_case "no task was restarted" prints_exactly "$before" running_tasks
+same_tasks() { prints_exactly "$before" running_tasks || { w 1 events -n 19; return 1; }; }
+test_case "no task was restarted" same_tasks
+# From now on, backups of the state have a feature level that the previous release refuses.
+test_case "the spare machine is upgraded" eval 'stop_for_upgrade 4 && daemon_start 4'
 tenants_cases "after the upgrade"
 ! has_lifecycle || lifecycle_cases "after the upgrade"
 test_case "everything is backed up again" w 1 backup now
