@@ -360,6 +360,15 @@ static void hold(struct conn *c, unsigned kind, const void *data, size_t len)
     buf_append(&c->held, data, len);
 }
 
+/* When both sides have dialled, a question or its answer may arrive on the connection that was
+ * replaced. Without it, the inquiry would last so long that a restarted node counts as down. */
+static bool is_heard(const struct conn *c, unsigned kind)
+{
+    if (c->state == CONN_LAME)
+        return kind != FRAME_HOLDS;
+    return c->state == CONN_UP || (c->state == CONN_WAIT && kind == FRAME_WHO);
+}
+
 bool vouch_frame(struct conn *c, unsigned kind, const void *data, size_t len)
 {
     struct who who;
@@ -380,7 +389,7 @@ bool vouch_frame(struct conn *c, unsigned kind, const void *data, size_t len)
     case FRAME_WHO:
     case FRAME_WHO_IS:
     case FRAME_HOLDS:
-        if (c->state != CONN_UP && (c->state != CONN_WAIT || kind != FRAME_WHO))
+        if (!is_heard(c, kind))
             break;
         if (record_decode(&who_type, data, len, false, &who, &err) < 0) {
             conn_close(c, "%s", err.msg);
