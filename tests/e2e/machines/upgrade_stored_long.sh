@@ -24,16 +24,19 @@ ask() {
     while [ -d "$LAB_RUN" ] && [ ! -e "$LAB_RUN/stop" ]; do
         all_answer >"$LAB_RUN/answer" 2>&1 || { date +%T.%N && cat "$LAB_RUN/answer"; } >>"$LAB_RUN/unanswered"
         n=$((n + 1))
+        echo >>"$LAB_RUN/asked"
         [ $((n % 20)) != 0 ] || sleep 1.5
     done
-    echo $n >"$LAB_RUN/asked"
 }
+rounds() { wc -l <"$LAB_RUN/asked"; }
+has_asked() { [ "$(rounds)" -ge "$1" ]; }
+: >"$LAB_RUN/asked"
 running_tasks() { w 1 ps --json | jq -c 'map(select(.state == "running") | [.id, .run]) | sort'; }
 before=$(running_tasks)
 ask &
 client=$!
 
-upgrade() { stop_for_upgrade "$1" && daemon_start "$1" && wait_for 60 "three nodes" members_up "$1" 3; }
+upgrade() { stop_for_upgrade "$1" && daemon_start "$1" && wait_for 60 "three nodes" members_up "$1" 3 && soon has_asked $(($(rounds) + 7)); }
 at_level() { w 1 status --json | jq -e ".[0].level $1"; }
 test_case "n2 is upgraded" upgrade 2
 test_case "old and new nodes make a backup together" w 2 backup now tenant
@@ -44,7 +47,7 @@ test_case "the feature level rises" wait_for 30 "the new level" at_level "> $pre
 
 touch "$LAB_RUN/stop"
 wait $client
-all_were_answered() { [ ! -e "$LAB_RUN/unanswered" ] || { cat "$LAB_RUN/unanswered" && return 1; }; [ "$(cat "$LAB_RUN/asked")" -ge 20 ]; }
+all_were_answered() { [ ! -e "$LAB_RUN/unanswered" ] || { cat "$LAB_RUN/unanswered" && return 1; }; has_asked 20; }
 test_case "no request failed" all_were_answered
 same_tasks() { prints_exactly "$before" running_tasks || { w 1 events -n 19; return 1; }; }
 test_case "no task was restarted" same_tasks
