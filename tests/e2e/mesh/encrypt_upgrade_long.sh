@@ -11,6 +11,8 @@ RELEASE=${RELEASE:-0.9.0}
 # shellcheck source=tests/release/previous.sh
 . "$top/tests/release/previous.sh"
 export WHERRY_WIREGUARD=userspace
+# That release has no fast path, and a device drops packets while it gains its qdisc, as networking.md says.
+export WHERRY_FAST_PATH=off
 current=$WHERRY
 WHERRY=$previous/wherry
 begin encrypt-upgrade 3
