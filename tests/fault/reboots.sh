@@ -54,7 +54,7 @@ alone() { # no second copy of our routes or rules, nothing of a container that i
     for n in 1 2 3; do
         [ "$(in_host $n ip -o link | grep -c ' wv')" = "$(w $n container ls --node n$n --json 2>/dev/null | jq '[.[] | select(.state == "running")] | length')" ] ||
             [ "$(in_host $n ip -o link | grep -c ' wv')" -le 4 ] || return 1
-        [ "$(in_host $n nft list tables | grep -c 'inet wherry')" = 1 ] || return 1
+        [ "$(in_host $n nft list tables | grep -c 'inet wherry$')" = 1 ] || return 1
     done
 }
 
