@@ -153,7 +153,7 @@ left_on() { # what is left of containers on host N
     find "$LAB_RUN/$1/netns" -mindepth 1 2>/dev/null
     find /sys/fs/cgroup -type d -path "*/$(host_cgroup "$1")/container/*" 2>/dev/null
     find "$LAB_DATA/$1/volumes" -mindepth 1 -maxdepth 1 -name 't[0-9]*' 2>/dev/null
-    in_host "$1" ip -o link show type veth | grep -v eth0
+    in_host "$1" ip -o link show type veth | grep -v -e eth0 -e tailscale0
 }
 nothing_left() {
     local n left
