@@ -114,7 +114,8 @@ by_rule "a rule against large packets" port 2 "-I FORWARD -p tcp -m length --len
 by_rule "a late mark for masquerading" tailnet 1 "-t mangle -I POSTROUTING -o wherry0 -m conntrack --ctorigdst 100.80.0.1 -j MARK --set-mark 0x40000" \
     "on tailscale0.*the mark 0x40000"
 breaks "an nftables rule between containers" by_name 1 \
-    "nft 'add table inet own; add chain inet own pass { type filter hook forward priority -5; }; add rule inet own pass ip saddr 10.192.0.0/10 tcp dport 80 drop'" \
+    "nft 'add table inet own; add chain inet own pass { type filter hook forward priority -5; }; add rule inet own pass ip saddr 10.192.0.0/10 tcp dport 80 drop'
+    nft add rule inet own pass meta nfproto ipv6 tcp dport 80 drop" \
     "nft delete table inet own" "shop.client.1 cannot connect to shop.*'ip saddr 10.192.0.0/10 tcp dport 80 drop' of chain pass in table inet own"
 breaks "a routing rule that prohibits the pool" site 1 "ip rule add priority 100 to 10.192.0.0/10 prohibit" "ip rule del priority 100" \
     "n1.*routing rule 100 "
