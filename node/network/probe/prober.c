@@ -47,6 +47,10 @@ struct prober {
     int64_t changes, changed_ms; /* netsync_changes(), and when it was seen to differ */
     struct prober_waiter *waiters;
     size_t waiters_n;
+    /* The ports that have been open, with their links. The survey would forget one while the node
+     * of its task is out of reach, or while other services have their turn. */
+    struct path_probe *opened;
+    size_t opened_n;
 };
 
 struct round_item {
@@ -95,6 +99,27 @@ static bool is_due(const struct prober *p, const struct survey_path *path, int64
            (probed_ms < p->changed_ms || now_ms - probed_ms >= SELDOM_MS);
 }
 
+static struct path_probe *find_opened(const struct prober *p, const struct path_probe *probe)
+{
+    for (size_t i = 0; i < p->opened_n; i++) {
+        struct path_probe *known = &p->opened[i];
+        if (known->kind == probe->kind && known->six == probe->six && known->port == probe->port &&
+            netip_equal(&known->address, &probe->address))
+            return known;
+    }
+    return NULL;
+}
+
+static void note_open_links(struct prober *p, struct path_probe probe, uint64_t links)
+{
+    struct path_probe *known = find_opened(p, &probe);
+    probe.open_links = links;
+    if (known)
+        known->open_links |= links;
+    else if (links)
+        LIST_ADD(p->opened) = probe;
+}
+
 /* One broken path is enough to say, and the others would each take a timeout. */
 static void choose_paths(struct prober *p, struct round *round, int64_t now_ms)
 {
@@ -107,7 +132,8 @@ static void choose_paths(struct prober *p, struct round *round, int64_t now_ms)
             continue;
         const int64_t cause_ms = path->history.cause_ms;
         const bool cause_is_old = cause_ms < p->changed_ms || now_ms - cause_ms > CAUSE_MS;
-        path->probe.open_links = path->history.open_links;
+        const struct path_probe *opened = find_opened(p, &path->probe);
+        path->probe.open_links = opened ? opened->open_links : 0;
         path->probe.wants_cause = path->history.last.verdict > PATH_OPEN &&
                                   now_ms - path->history.since_ms >= SURVEY_CONFIRM_MS &&
                                   (is_suspect(path) || cause_is_old);
@@ -203,6 +229,7 @@ static void done_round(void *arg)
             path->history.cause_ms = items[i].began_ms;
             path->history.last.cause[0] = '\0';
         }
+        note_open_links(p, path->probe, items[i].result.open_links);
         survey_report_note(&path->history, &items[i].result, items[i].began_ms, items[i].ended_ms);
         path->history.is_confirmed &= was_confirmed || path->probe.wants_cause;
     }
@@ -309,6 +336,7 @@ static void release_prober(void *self)
     survey_release(&p->survey);
     ruleset_forget(&p->trap);
     free(p->waiters);
+    free(p->opened);
     free(p);
 }
 

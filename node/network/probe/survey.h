@@ -25,7 +25,6 @@ struct path_history {
     int64_t since_ms;  /* when the first probe with that verdict ended */
     int64_t cause_ms;  /* when the cause was last looked for */
     bool is_confirmed; /* the verdict has lasted, so it is not due to a change that was under way */
-    uint64_t open_links;
 };
 
 struct survey_path {

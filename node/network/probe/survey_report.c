@@ -23,7 +23,6 @@ void survey_report_note(struct path_history *history, const struct path_result *
     const struct path_result before = history->last;
     history->last = *result;
     history->probed_ms = began_ms;
-    history->open_links |= result->open_links;
     if (!is_same_verdict(before.verdict, result->verdict))
         history->since_ms = ended_ms;
     else if (!*result->cause && before.outcome == result->outcome)
