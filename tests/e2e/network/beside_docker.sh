@@ -91,7 +91,8 @@ test_case "which it does" says 'timed out' task 2 n1 1880
 w 2 status | sed -n "s/.*your firewall's config: //p" >"$LAB_RUN/command"
 test_case "the command from status lets tasks through" eval 'in_host 1 bash -e "$LAB_RUN/command" && soon task 2 n1 1880'
 test_case "but not the client" exits 28 client
-test_case "then status is content" soon lacks DOCKER-USER w 2 status
+findings() { w 2 status || true; }
+test_case "then status names the rule only for clients" soon has_but_lacks 'clients .*DOCKER-USER -j DROP' 'drops container traffic' findings
 
 w 1 rm app >/dev/null
 daemon_stop 1
