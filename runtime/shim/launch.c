@@ -123,6 +123,22 @@ static int attach_subpaths(int state_fd)
     return rv;
 }
 
+/* crun makes each container's group even in a hierarchy that is not mounted, and never removes it.
+ * So the mount point gets a file system that goes away with the container. */
+static int hide_hierarchy(const struct shim *shim)
+{
+    if (!*shim->hide)
+        return 0;
+    /* A shared mount of /sys would pass the change on to the node. */
+    if (shared.n > 0 && mount(NULL, "/sys/fs/cgroup", NULL, MS_REC | MS_SLAVE, NULL) < 0)
+        return -errno;
+    if (umount2(shim->hide, MNT_DETACH) < 0 && errno != EINVAL)
+        return -errno;
+    if (!shim->exec && mount("tmpfs", shim->hide, "tmpfs", 0, "size=64k,mode=755") < 0)
+        return -errno;
+    return 0;
+}
+
 /* A private view of the mounts: a run's root is attached in it, and gone from it with the OCI
  * runtime. Only the container's own namespace keeps it, so nothing is left to unmount. */
 static int private_mounts(const struct shim *shim, const char **ret_what)
@@ -138,13 +154,11 @@ static int private_mounts(const struct shim *shim, const char **ret_what)
         return -errno;
     if ((rv = attach_shared()) < 0)
         return rv;
-    *ret_what = "unmount the cgroup2 hierarchy";
-    if (*shim->hide && umount2(shim->hide, MNT_DETACH) < 0 && errno != EINVAL)
-        return -errno;
-    if (shim->exec)
-        return 0;
     *ret_what = "mount a subpath";
-    if ((rv = attach_subpaths(shim->state_fd)) < 0)
+    if (!shim->exec && (rv = attach_subpaths(shim->state_fd)) < 0)
+        return rv;
+    *ret_what = "unmount the cgroup2 hierarchy";
+    if ((rv = hide_hierarchy(shim)) < 0 || shim->exec)
         return rv;
     *ret_what = "attach the root file system";
     char rootfs[SHIM_PATH_MAX];

@@ -401,6 +401,7 @@ static enum rootfs_groups groups_of(const struct pod_options *pod)
 static int prepare(struct start *s, struct err *err)
 {
     struct rootfs_user user;
+    subpath_keep_hierarchy(s->oci->hide, &s->record.spec);
     /* A user namespace's tree has these files in it. */
     int rv = write_etc(s, err);
     if (rv == 0)

@@ -62,6 +62,19 @@ void subpath_find_bases(const struct runtime *rt, struct container_spec *spec)
     }
 }
 
+void subpath_keep_hierarchy(const char *hidden, struct container_spec *spec)
+{
+    for (size_t i = 0; hidden && i < spec->mounts_n; i++) {
+        struct container_mount *m = &spec->mounts[i];
+        const bool is_inside = fileset_below(m->source, hidden);
+        const bool is_above = fileset_below(m->source, "/sys") && str_starts(hidden, m->source);
+        if (*str_or_empty(m->base) || !(is_inside || is_above))
+            continue;
+        free(m->base);
+        m->base = str_copy(is_inside ? hidden : m->source);
+    }
+}
+
 /* The rest of its source after its base, as a relative path. */
 static char *subpath_of(const struct container_mount *mount)
 {

@@ -29,6 +29,10 @@ char *subpath_mount_note(const struct runtime *rt, const char *name);
  * have no bases at all. */
 void subpath_find_bases(const struct runtime *rt, struct container_spec *spec);
 
+/* Give a base to each mount of @spec that shows the cgroup hierarchy @hidden, which may be NULL.
+ * The shim then takes those mounts before it hides the hierarchy from the OCI runtime. */
+void subpath_keep_hierarchy(const char *hidden, struct container_spec *spec);
+
 /* Open the source of @mount with O_PATH. Returns the descriptor, or a negative code: ERR_DENIED if
  * a link leads out of its base, ERR_UNAVAILABLE if its volume is no longer mounted. */
 int subpath_open(const struct container_mount *mount, struct err *err);

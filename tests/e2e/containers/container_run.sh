@@ -45,6 +45,12 @@ test_case "options" is "$(c run --rm -e A=1 -w /tmp -u 12:34 --hostname box $ima
 test_case "no network by default" is "$(c run --rm $image sh -c 'ls /sys/class/net | tr "\n" " "')" "lo "
 test_case "the machine's with host" grep -q eth0 <<<"$(c run --rm --network host $image ls /sys/class/net)"
 test_case "a limit" grep -qE '^50$' <<<"$(c run --rm --pids-limit 50 $image sh -c 'cat /sys/fs/cgroup/pids/pids.max /sys/fs/cgroup/pids.max 2>/dev/null')"
+cgroup2=$(findmnt -fno TARGET -t cgroup2)
+for source in "$cgroup2" /sys; do
+    test_case "a mount of $source shows the node's cgroup2" c run --rm -v "$source:/node:ro" $image test -f "/node${cgroup2#"$source"}/cgroup.controllers"
+done
+[ "$cgroup2" = /sys/fs/cgroup ] || test_case "containers leave nothing beneath its mount point" \
+    unshare -m sh -c "umount -l $cgroup2 && ! test -e $cgroup2/$(host_cgroup 1)/container/$(c run -d --rm $image true)"
 test_case "read-only" says "ead-only file system" c run --rm --read-only $image touch /x
 test_case "an unknown network is refused" says "no such network: web" c run --network web $image true
 test_case "so is a port without a network" says "publish cannot be used with --network none" c run --network none -p 80:80 $image true
