@@ -180,6 +180,19 @@ static void write_deploy_command(struct import_project *p, const struct project_
         import_command_add(&p->deploy, STEP("--service", o->services.items[i]));
 }
 
+/* The user may not remember them, because Docker's labels had them. */
+static void remark_options(struct import *im, const struct import_project *p)
+{
+    cleanup_buf struct buf options = BUF_INIT;
+    for (size_t i = 0; i < p->files_n; i++)
+        buf_printf(&options, " -f %s", p->files[i]);
+    for (size_t i = 0; i < p->env_files_n; i++)
+        buf_printf(&options, " --env-file %s", p->env_files[i]);
+    if (p->files_n + p->env_files_n > 1)
+        import_remark(im, false, "later deploys of %s need the same files:%s", p->name,
+                      options.data);
+}
+
 static int load_project(struct import *im, const struct import_options *o, struct import_project *p,
                         struct err *err)
 {
@@ -194,6 +207,7 @@ static int load_project(struct import *im, const struct import_options *o, struc
     if (project_load(im->cli, &found, p->name, &p->compose, err) < 0)
         return err->code;
     write_deploy_command(p, &found);
+    remark_options(im, p);
     return 0;
 }
 

@@ -222,7 +222,7 @@ static int add_written(struct import *im, const struct import_project *p,
         if (!is_named(m) || *str_or_empty(m->subpath) || p->swarm)
             import_remark(im, true,
                           "%s.%s: the files in %s are not copied to its new mount; copy "
-                          "them with 'docker cp %s:%s/. DIRECTORY'",
+                          "them with 'docker cp %s:%s/. DIRECTORY', and then import with --force",
                           p->name, service->name, m->target, docker_name_of(container), m->target);
         else if (add_directory(im, container, m, bytes[i], err) < 0)
             return err->code;
@@ -261,6 +261,29 @@ static void compare_environment(struct import *im, const char *title,
     }
 }
 
+/* Users of a proxy often connect containers to its network by hand. */
+static void compare_networks(struct import *im, const struct import_project *p,
+                             const struct compose_service *service, const json_t *container)
+{
+    const struct spec *spec = &service->spec;
+    json_t *joined = inspected_get(container, "NetworkSettings/Networks"), *endpoint;
+    const char *name;
+    if (p->swarm || spec->networks_n == 0 || json_object_size(joined) <= spec->networks_n)
+        return;
+    json_object_foreach (joined, name, endpoint) {
+        bool is_listed = str_equal(name, "bridge");
+        for (size_t i = 0; i < spec->networks_n; i++) {
+            cleanup_free char *listed = attachment_network(p->name, &spec->networks[i]);
+            is_listed |= str_equal(listed, name);
+        }
+        if (!is_listed)
+            import_remark(
+                im, true,
+                "%s.%s is connected to network %s in Docker; add that to the service's 'networks'",
+                p->name, service->name, name);
+    }
+}
+
 static int add_container(struct import *im, const struct import_project *p, const json_t *container,
                          struct err *err)
 {
@@ -276,6 +299,7 @@ static int add_container(struct import *im, const struct import_project *p, cons
         return 0;
     }
     compare_environment(im, name, service, container);
+    compare_networks(im, p, service, container);
     /* `docker save` changes digests, so an image that is named by one is pulled. */
     struct import_item *image = import_add_item(&im->plan, IMPORT_IMAGE, service->spec.image);
     if (!image->source && !strchr(image->name, '@')) {
@@ -379,6 +403,28 @@ static int check_not_awaited(const struct import_project *p, const char *unhealt
     return 0;
 }
 
+/* Like 'docker compose up', the import runs what the file says, and not what was done by hand. */
+static void compare_replicas(struct import *im, const struct import_project *p,
+                             const struct compose_service *service)
+{
+    int64_t running = 0;
+    json_t *container;
+    JSON_EACH (container, im->docker.containers)
+        running += docker_runs(container) && import_service_of(im, container) == service;
+    if (p->swarm || service->spec.mode != MODE_REPLICATED || running == service->spec.replicas)
+        return;
+    if (running == 0)
+        import_remark(im, false,
+                      "%s.%s is not running in Docker, but the import starts it; to prevent that, "
+                      "add 'scale: 0' to it",
+                      p->name, service->name);
+    else
+        import_remark(im, false,
+                      "%s.%s is scaled to %" PRId64 " in Docker, but to %" PRId64
+                      " in its file; to keep that, add 'scale: %" PRId64 "' to it",
+                      p->name, service->name, running, service->spec.replicas, running);
+}
+
 static int add_service(struct import *im, const struct import_project *p,
                        const struct compose_service *service, struct err *err)
 {
@@ -398,6 +444,7 @@ static int add_service(struct import *im, const struct import_project *p,
             im, false,
             "%s.%s is unhealthy in Docker, so the import does not wait for it to be healthy",
             p->name, service->name);
+    compare_replicas(im, p, service);
     if (docker_access_mount(spec))
         import_remark(
             im, false,

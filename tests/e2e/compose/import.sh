@@ -65,6 +65,13 @@ test_case "and files outside any volume" says 'outside its volumes, in /flows' w
 sed -i 's,"cache:/cache",&\, "flows:/flows",; s/cache: {}/&, flows: {}/' "$file"
 echo 'services: {web: {ports: ["7400:80"]}}' >reserved.yaml
 test_case "and the checks of a deploy" says 'nothing was changed.*7400/tcp is reserved' w 1 import --yes -f "$file" -f reserved.yaml shop
+test_case "the plan names a stopped service that it starts" prints 'shop.worker is not running in Docker' w 1 import --dry-run shop
+echo 'services: {web: {scale: 2}}' >scaled.yaml
+test_case "and another number of replicas" shows 'shop.web is scaled to 1 in Docker, but to 2' w 1 import --dry-run -f "$file" -f scaled.yaml shop
+test_case "and the files for later deploys" shows 'same files: -f .* -f scaled.yaml' w 1 import --dry-run -f "$file" -f scaled.yaml shop
+docker network connect proxy "$worker"
+test_case "a network that was connected by hand stops it" says 'shop.worker is connected to network proxy' w 1 import --dry-run shop
+docker network disconnect proxy "$worker"
 test_case "it asks first" says 'add --yes' w 1 import shop </dev/null
 test_case "none of this has stopped anything" serves 1 8080 sold
 
