@@ -212,6 +212,14 @@ static bool has_lost_identity(const struct netplan *plan, const struct tuple *or
     return true;
 }
 
+/* While two tasks have one identity, the flow of the second gets another source port. */
+static bool has_lost_port(const struct netplan *plan, const struct tuple *original,
+                          const struct tuple *reply)
+{
+    return original->protocol == IPPROTO_UDP && original->source_port != reply->destination_port &&
+           netplan_is_ours(plan, &original->source) && netplan_is_ours(plan, &reply->source);
+}
+
 static bool is_stale(struct prune *prune, uint32_t status, const struct tuple *original,
                      const struct tuple *reply)
 {
@@ -219,7 +227,8 @@ static bool is_stale(struct prune *prune, uint32_t status, const struct tuple *o
     if (prune->own)
         return is_untranslated(prune, status, original, reply);
     if (prune->status == IPS_SRC_NAT)
-        return status & IPS_SRC_NAT && has_lost_identity(plan, original, reply);
+        return status & IPS_SRC_NAT &&
+               (has_lost_identity(plan, original, reply) || has_lost_port(plan, original, reply));
     if (!(status & IPS_DST_NAT) || !netplan_is_ours(plan, &reply->source) ||
         is_current(plan, original, reply))
         return false;

@@ -47,7 +47,8 @@ int conntrack_prune(struct netlink *nl, const struct netplan *plan, bool *ret_fi
 
 /* Delete the entries of tasks that appeared as their service and no longer do; those of TCP only
  * when the task is gone. A peer that sends to the service from the same port would otherwise never
- * reach the next task. Returns how many, or an error. */
+ * reach the next task. UDP flows between tasks also get their own source ports back. Returns how
+ * many, or an error. */
 int conntrack_prune_identities(struct netlink *nl, const struct netplan *plan, struct err *err);
 
 /* Delete the entries that are older than the rule which would translate them: those to port 53 of

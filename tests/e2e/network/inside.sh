@@ -18,6 +18,10 @@ x-n1: &n1 {<<: *task, deploy: {placement: {constraints: [node.hostname == n1]}}}
 x-n2: &n2 {<<: *task, deploy: {placement: {constraints: [node.hostname == n2]}}}
 services:
   one: {<<: *n1}
+  twice:
+    <<: *task
+    deploy: {update_config: {order: start-first}}
+    healthcheck: {test: "true", interval: 1h, start_period: 1h, start_interval: 1s}
   many: {<<: *task, deploy: {replicas: 2}}
   fixed: {<<: *n1, networks: {back: {ipv4_address: 172.29.0.10, interface_name: data}}}
   peer: {<<: *n2, networks: [back, default], ports: ["8080:80"], sysctls: {net.ipv4.conf.all.rp_filter: 1}}
@@ -37,7 +41,7 @@ YAML
 run() { w 1 exec "app.$1" sh -c "$2"; }
 netns_of() {
     local paths
-    paths=$(tasks 1 "app.$1" | jq -r 'map(select(.desired == "run"))[0] | "\(.node | ltrimstr("n"))/netns/t\(.id)"')
+    paths=$(tasks 1 "app.$1" | jq -r 'map(select(.desired == "run")) | max_by(.id) | "\(.node | ltrimstr("n"))/netns/t\(.id)"')
     realpath -qe "$LAB_RUN/$paths"{,-*} | head -1
 }
 within() { nsenter --net="$(netns_of "$1")" "${@:2}"; } # within SERVICE COMMAND...: a program of this machine
@@ -123,6 +127,22 @@ test_case "the replica is replaced" w 1 restart app.one
 test_case "its successor has the same address" soon outputs "$one" seen one "$peer"
 start_in "$(netns_of one)" python3 -c "$gossip"
 test_case "the peer's datagrams reach the successor" soon outputs "$one" within peer python3 -c "$gossip" "$one"
+start_in "$(netns_of peer)" python3 -c 'import socket
+s = socket.socket(type=socket.SOCK_DGRAM)
+s.bind(("", 5060))
+while source := s.recvfrom(9)[1]:
+    s.sendto(str(source[1]).encode(), source)'
+port_seen() {
+    within twice python3 -c "import socket; s = socket.socket(type=socket.SOCK_DGRAM); s.bind(('', 5060)); s.settimeout(3)
+s.sendto(b'?', ('$peer', 5060)); print(s.recv(9).decode())"
+}
+for n in 1 2; do in_host $n sysctl -qw net.netfilter.nf_conntrack_udp_timeout=600; done
+test_case "a datagram keeps its source port" soon outputs 5060 port_seen
+sed -i 's/test: "true"/test: "netstat -ltn | grep :80"/' "$LAB_RUN/projects/app/compose.yaml"
+w 1 deploy -d -f "$LAB_RUN/projects/app/compose.yaml" >/dev/null 2>&1
+test_case "a second task with the same address gets another port" soon lacks '^5060$' port_seen
+start_in "$(netns_of twice)" python3 -c "$mirror"
+test_case "and its own once the first task has gone" soon outputs 5060 port_seen
 sed -i 's/{enable_ipv6: true}//' "$LAB_RUN/projects/app/compose.yaml"
 test_case "the network loses IPv6" w 1 deploy -f "$LAB_RUN/projects/app/compose.yaml"
 test_case "a running container loses its routes for that" soon outputs "" within torrent ip -6 route
