@@ -155,6 +155,7 @@ static bool answer_cluster(const struct dns_asker *asker, const char *name, cons
         known = names_tasks(names, from, name, found);
     else
         known = names_lookup(names, from, name, found);
+    known &= !found->has_public_records || type == LDNS_RR_TYPE_A || type == LDNS_RR_TYPE_AAAA;
     ldns_rr *alias = known && *found->cname ? alias_record(owner, found->cname) : NULL;
     if (alias && (type == LDNS_RR_TYPE_CNAME || type == LDNS_RR_TYPE_ANY))
         push(answer, LDNS_SECTION_ANSWER, alias);

@@ -510,8 +510,7 @@ static int64_t expanded_hostname_slot(const struct names *names, const struct na
     return 0;
 }
 
-/* Docker also answers for a container's name and its hostname. These hide no member, and no public
- * name: a hostname with dots is not answered. */
+/* Docker also answers for a container's name and its hostname. These hide no member. */
 static void find_container(const struct names *names, const struct named_task *asker,
                            struct question *q, struct meant *meant)
 {
@@ -537,6 +536,26 @@ static void find_container(const struct names *names, const struct named_task *a
             add_meant(meant, s);
         }
     }
+}
+
+/* A host name with dots may be a public name. So only its own stack gets the service for it, and
+ * not if the ingress or a record of the user's has a better claim. */
+static bool find_qualified(struct names *names, const struct named_task *asker,
+                           const struct question *q, struct meant *meant)
+{
+    const struct dns_record *records;
+    size_t n;
+    meant->n = 0;
+    meant->alias = NULL;
+    if (!asker || !strchr(q->whole, '.') || names_records(names, q->whole, &records, &n))
+        return false;
+    for (size_t i = 0; i < names->services_n; i++) {
+        const struct named_service *s = &names->services[i];
+        if (!s->has_routes && strcasecmp(str_or_empty(s->hostname), q->whole) == 0 &&
+            str_equal(s->stack, asker->stack) && is_neighbor(names, asker, s))
+            add_meant(meant, s);
+    }
+    return meant->n > 0;
 }
 
 /* What is meant by @name, after "tasks." if that is before it. */
@@ -628,7 +647,7 @@ static bool find_extra(const struct names *names, const struct named_task *asker
 {
     struct question q;
     ret->n = 0;
-    ret->is_node = false;
+    ret->is_node = ret->has_public_records = false;
     ret->cname[0] = '\0';
     if (!split(name, &q))
         return false;
@@ -645,8 +664,10 @@ bool names_lookup(struct names *names, struct in_addr from, const char *name,
     const struct named_task *asker = find_asker(names, from);
     if (find_extra(names, asker, name, EXTRA_ADDRESSES, ret))
         return true;
-    const bool is_service = find(names, &asker, name, &q, &meant);
+    bool is_service = find(names, &asker, name, &q, &meant);
     ret->is_node = !is_service && find_node(names, q.whole, ret);
+    if (!is_service && !ret->is_node && split(name, &q))
+        is_service = ret->has_public_records = find_qualified(names, asker, &q, &meant);
     for (size_t i = 0; is_service && i < meant.n; i++)
         add_service(names, asker, meant.services[i], &q, meant.alias, ret);
     return is_service || ret->is_node;

@@ -47,8 +47,9 @@ struct name_item {
 struct name_answer {
     struct name_item items[NAMES_MAX];
     size_t n;
-    char cname[NAME_BYTES]; /* the name stands for this one, by spec.names; else "" */
-    bool is_node;           /* names_lookup(): the name is a node's, and no service hides it */
+    char cname[NAME_BYTES];  /* the name stands for this one, by spec.names; else "" */
+    bool is_node;            /* names_lookup(): the name is a node's, and no service hides it */
+    bool has_public_records; /* names_lookup(): only the name's addresses are the cluster's */
 };
 
 /* Whether what runs on @node can be reached, and so whether its tasks are an answer. */

@@ -299,6 +299,7 @@ static void read_services(struct names *names)
         rows[i].spec.links_n = 0;
         s->requires_readiness = spec_requires_readiness(&rows[i].spec);
         s->prefer_site = rows[i].spec.prefer_site;
+        s->has_routes = rows[i].spec.routes_n > 0;
         const bool translates = service_ports_translate(&rows[i].spec);
         s->one_host = task_network_is_one_host(&rows[i].spec);
         take_statics(&rows[i], s);

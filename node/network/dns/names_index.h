@@ -33,6 +33,7 @@ struct named_service {
     bool one_replica; /* and no port is translated, which would take the service's address */
     bool one_host;    /* see task_network_is_one_host() */
     bool prefer_site;
+    bool has_routes;
     struct named_address *statics; /* its static addresses; zeros for a family without one */
     size_t statics_n;
     struct named_address *addresses; /* that stand for its tasks */

@@ -91,6 +91,9 @@ static void put_hosts(struct buf *out, const struct container_of *from)
     if (from->address && *str_or_empty(o->domainname))
         buf_printf(out, "%s\t%s.%s %s\n", from->address, from->hostname, o->domainname,
                    from->hostname);
+    else if (from->address && strchr(from->hostname, '.'))
+        buf_printf(out, "%s\t%s %.*s\n", from->address, from->hostname,
+                   (int)strcspn(from->hostname, "."), from->hostname);
     else if (from->address)
         buf_printf(out, "%s\t%s\n", from->address, from->hostname);
     for (size_t i = 0; i < o->extra_hosts_n; i++) {

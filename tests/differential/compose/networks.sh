@@ -32,6 +32,10 @@ services:
     <<: *server
     environment: {NAME: sidecar, LISTEN: 81}
     network_mode: service:web
+  mail:
+    <<: *server
+    environment: {NAME: mail}
+    hostname: Post.example.test
   alone:
     <<: *server
     network_mode: none
@@ -67,6 +71,8 @@ addresses of two replicas: addresses worker | wc -l
 its address is in ip_range: own_addresses | grep -c '^172\.29\.5\.'
 interfaces: ls /sys/class/net | grep ^eth
 different MAC addresses: sort -u /sys/class/net/eth*/address | wc -l
+a host name with dots: fetch post.example.test
+its IPv4 lines in /etc/hosts: grep -c '^172.*frontend' /etc/hosts
 a sidecar on loopback: fetch localhost:81
 an unknown name: can nslookup nobody
 SH
@@ -90,6 +96,9 @@ SH
 # A closed connection is listed only at the end that closed it first.
 inside web '(sleep 1000 | nc 172.29.5.10 80) </dev/null >/dev/null 2>&1 &'
 eventually inside db 'netstat -tn | grep -q ESTABLISHED'
+probe mail <<'SH'
+its names in /etc/hosts: grep ^172 /etc/hosts | cut -f 2
+SH
 probe db <<'SH'
 an alias of another network: addresses www | wc -l
 addresses: own_addresses
@@ -161,4 +170,5 @@ differs task-names "sidecar host name" sidecar-1 deploy
 differs routed "worker interface flags" BROADCAST,MULTICAST,NOARP,UP,LOWER_UP,M-DOWN
 differs routed "worker a broadcast" no
 differs internal-route "db default routes" 1
+differs hosts-file "web its IPv4 lines in /etc/hosts" 1
 differs mac-address "web different MAC addresses" 1

@@ -429,12 +429,31 @@ static void replicas_are_found_by_their_hostnames_before_they_are_healthy(void *
     assert_int_equal(count(w, web, "web-0"), -1);
 }
 
+static void a_hostname_with_dots_has_only_an_address(void **state)
+{
+    struct world *w = *state;
+    struct attachment in[2];
+    struct deploy_service services[] = {service_of("web", &in[0], NULL),
+                                        service_of("db", &in[1], NULL)};
+    services[1].spec.hostname = "Mail.example.org";
+    deploy_app(w, services, 2, false);
+    const struct in_addr web = address_of(w, run_task(w, "app.web", 1, HEALTH_NONE));
+    assert_int_equal(count(w, web, "mail.example.org"), 1);
+    assert_int_equal(found.items[0].address.s_addr, service_address(w, "app.db").s_addr);
+    assert_true(found.has_public_records);
+    must(
+        w, CHANGE_DNS_SET,
+        &(struct change_dns_set){.name = "mail.example.org", .type = "A", .value = "192.168.1.20"});
+    assert_int_equal(count(w, web, "mail.example.org"), -1); /* the record answers */
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, world_teardown)
     const struct CMUnitTest tests[] = {
         TEST(healthy_tasks_of_the_askers_stack_answer),
         TEST(a_service_has_one_address),
+        TEST(a_hostname_with_dots_has_only_an_address),
         TEST(replicas_are_found_by_their_hostnames_before_they_are_healthy),
         TEST(tasks_of_a_silent_node_are_an_answer_only_if_there_is_no_other),
         TEST(with_dnsrr_a_name_is_its_tasks),
