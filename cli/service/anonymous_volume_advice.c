@@ -9,6 +9,7 @@
 #include "store/storage/per_replica_volumes.h"
 #include "store/storage/replica_volume_location.h"
 #include "store/storage/storage.h"
+#include "store/task/run_once.h"
 
 static bool is_below(const char *path, const char *directory)
 {
@@ -278,6 +279,14 @@ static void advise(struct known_images *images, const struct deploy_request *req
                  title);
 }
 
+static bool is_awaited(const struct deploy_request *request, const char *name)
+{
+    for (size_t i = 0; i < request->services_n; i++)
+        if (spec_awaits_completion(&request->services[i].spec, name))
+            return true;
+    return false;
+}
+
 void slot_advice_print(struct cli *cli, const struct deploy_request *request,
                        const struct plan_reply *plan, bool ask_images)
 {
@@ -289,9 +298,10 @@ void slot_advice_print(struct cli *cli, const struct deploy_request *request,
     for (size_t i = 0; i < request->services_n; i++) {
         const struct deploy_spec *service = &request->services[i];
         cleanup_free char *title = str_printf("%s.%s", request->name, service->name);
+        const bool is_news =
+            (!plan || is_changed(plan, title)) && !is_awaited(request, service->name);
         if (!mode_is_job(service->spec.mode))
-            advise(&images, request, title, &service->spec, &list, !plan || is_changed(plan, title),
-                   ask_images);
+            advise(&images, request, title, &service->spec, &list, is_news, ask_images);
     }
     for (size_t i = 0; i < images.list_n; i++)
         record_release(&image_record_type, &images.list[i].record);

@@ -81,6 +81,14 @@ static bool is_looping(const struct rollout *r, const struct task_info *t)
            restarts >= (r->alone ? ROLLOUT_RESTARTS_ALONE : ROLLOUT_RESTARTS_MAX);
 }
 
+/* A program that takes long to fail is restarted at once, so it is seldom seen between two runs. */
+static bool is_looping_slowly(const struct rollout *r, const struct task_info *t)
+{
+    struct task_info before = *t;
+    before.restarts--;
+    return str_equal(t->health, "starting") && is_looping(r, &before);
+}
+
 /* Note whether the new task @t of @s is starting, and which of its runs others may have spoiled. */
 static void note_start(struct rollout *r, const struct service_info *s, const struct task_info *t)
 {
@@ -153,7 +161,7 @@ static void weigh(const struct rollout *r, const struct service_info *s, const s
         e->old++;
     else if (is_state(t, "failed"))
         note(&e->failed, t);
-    else if (is_state(t, "running"))
+    else if (is_state(t, "running") && !is_looping_slowly(r, t))
         note(&e->waiting, has_message(t) ? t : NULL);
     else if (t->run > 0 && is_looping(r, t))
         note(&e->looping, t);
@@ -246,7 +254,7 @@ static const char *last_end(const struct rollout *r, const struct task_info *t)
 {
     if (has_message(t))
         return message_of(t);
-    if (t->exit_code != 0 && *str_or_empty(t->last_failure))
+    if ((t->exit_code != 0 || is_state(t, "running")) && *str_or_empty(t->last_failure))
         return t->last_failure;
     return *r->cause ? why_of(r->cause) : EXITS_CLEANLY;
 }
@@ -348,8 +356,8 @@ static void judge_unhealthy(struct rollout *r, const struct service_info *s,
         return;
     r->verdict = VERDICT_FAILED;
     snprintf(r->reason, sizeof(r->reason),
-             "%s on %s: is unhealthy: %.160s; it keeps running, and a slow start needs a "
-             "'start_period'",
+             "%s on %s: is unhealthy: %.160s; it keeps running; fix the program or its check, or "
+             "give a slow start a 'start_period'",
              t->name, t->node, str_or_empty(t->message));
 }
 

@@ -13,6 +13,7 @@
 #include "store/replication/replication_text.h"
 #include "store/storage/locate_task_data.h"
 #include "store/storage/storage.h"
+#include "store/task/run_once.h"
 
 #define COPIES_LINE "'x-wherry: {copies: 2}'"
 
@@ -204,12 +205,14 @@ static void check_volume(const struct subject *s, const struct dataset *data)
     }
 }
 
-/* Each task of a job gets new ones. */
+/* Each task of a job gets new ones, and a migration has them only because it uses a database's
+ * image. */
 static void add_anonymous(const struct subject *s, const char *path)
 {
     cleanup_free char *target = str_printf("%s of %s", path, s->title);
     cleanup_free char *what = str_printf("the anonymous volume %s", target);
-    if (mode_is_job(s->spec->mode))
+    if (mode_is_job(s->spec->mode) ||
+        service_is_migration(s->service, s->view->services, s->view->services_n))
         return;
     add_only(s, only_node(s), what);
     advise_named_volume(s, target);

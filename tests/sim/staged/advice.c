@@ -28,3 +28,15 @@ STAGED_RUN(advice_is_not_repeated_for_a_service_that_stays_as_it_is)
     output = run_with("deploy", "cpus: 1", "environment: {A: b}");
     expect(lines(output, "anonymous volume") && !lines(output, "sleeps"));
 }
+
+STAGED_RUN(a_migration_gets_no_advice_about_its_anonymous_volume)
+{
+    form_cluster_of(3);
+    compose(
+        "app",
+        "services:\n"
+        "  migrate: {image: db, volumes: [/data], environment: {DOES: once}}\n"
+        "  web: {image: web, depends_on: {migrate: {condition: service_completed_successfully}}}");
+    expect(!lines(succeeds(N1, "deploy -f app/compose.yaml"), "anonymous volume"));
+    expect(!lines(succeeds(N1, "plan -f app/compose.yaml"), "anonymous volume"));
+}

@@ -55,6 +55,20 @@ static void all_replicas_of_the_new_revision_are_done(void **state)
     assert_int_equal(judge(&r, service("replicated", "updating", 2, 2), t, 2, 9000), VERDICT_GOING);
 }
 
+static void a_crash_loop_fails_even_if_the_task_is_only_seen_running(void **state)
+{
+    struct rollout r = {.name = "app.web"};
+    struct task_info t = task(1, "running", "");
+    (void)state;
+    t.health = "starting";
+    for (t.run = 1; t.restarts <= ROLLOUT_RESTARTS_MAX; t.run++, t.restarts++)
+        assert_int_equal(judge(&r, service("replicated", "starting", 0, 1), &t, 1, t.run),
+                         VERDICT_GOING);
+    assert_int_equal(judge(&r, service("replicated", "starting", 0, 1), &t, 1, t.run),
+                     VERDICT_FAILED);
+    assert_non_null(strstr(r.reason, "keeps exiting"));
+}
+
 static void what_runs_already_is_done_at_once(void **state)
 {
     struct rollout r = {.name = "app.web"};
@@ -485,6 +499,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_replicas_of_the_new_revision_are_done),
+        cmocka_unit_test(a_crash_loop_fails_even_if_the_task_is_only_seen_running),
         cmocka_unit_test(what_runs_already_is_done_at_once),
         cmocka_unit_test(what_ends_at_once_never_counts),
         cmocka_unit_test(any_number_of_replicas_is_watched_equally_long),
