@@ -28,7 +28,9 @@ observe_fields "the default swap limit" plain HostConfig.MemorySwap
 differs no-swap "the default swap limit HostConfig.MemorySwap" 0
 observe_output "--cpu-quota" docker run --rm --cpu-period 50000 --cpu-quota 10000 "$B" sh -c "{ $LIMITS; } | grep cpu:"
 differs cpu-limit --cpu-quota "cpu: 20000 100000"
-observe_status "out of memory" docker run --name hungry --memory 8m --memory-swap 8m "$B" dd if=/dev/zero of=/dev/null bs=64M
+# Docker misses a kill that comes before it watches the container, or just before the exit.
+observe_status "out of memory" docker run --name hungry --memory 8m --memory-swap 8m "$B" \
+    sh -c 'sleep 2; dd if=/dev/zero of=/dev/null bs=64M; status=$?; sleep 2; exit $status'
 observe_fields "out of memory" hungry State.{OOMKilled,ExitCode}
 
 # What these do depends on the kernel, so only their acceptance is compared.
