@@ -11,7 +11,7 @@
 
 /* Nothing below these directories is data. */
 static const char *const scratch_trees[] = {
-    "/dev", "/proc", "/run", "/sys", "/var/lock", "/var/run",
+    "/dev", "/proc", "/run", "/sys", "/var/lock", "/var/log", "/var/run",
     /* Programs and packages, which some entry scripts install. */
     "/bin", "/sbin", "/lib", "/lib64", "/usr/bin", "/usr/sbin", "/usr/include", "/usr/lib",
     "/usr/lib64", "/usr/libexec", "/usr/local/bin", "/usr/local/sbin", "/usr/local/include",
@@ -30,7 +30,7 @@ static const char *const scratch_trees[] = {
 
 /* The same holds for directories with these names, wherever they are. */
 static const char *const scratch_directories[] = {
-    "tmp", ".tmp", "[Tt]emp", "*_temp", "[Cc]ache", "caches", "*[._-]cache", "log", "[Ll]ogs",
+    "tmp", ".tmp", "[Tt]emp", "*_temp", "[Cc]ache", "caches", "*[._-]cache",
     "__pycache__", "site-packages", "node_modules", ".npm", ".pm2", "supervise", NULL,
 };
 
@@ -74,10 +74,16 @@ bool written_directory_may_have_data(const char *path)
     return true;
 }
 
+/* Kafka and others keep their data in a directory for logs, in files with padded numbers. */
+static bool is_log(const char *path, const char *name)
+{
+    return (strstr(path, "/log/") || strcasestr(path, "/logs/")) && !strstr(name, "0000000");
+}
+
 bool written_path_may_be_data(const char *path)
 {
     const char *slash = strrchr(path, '/');
-    if (!slash || *path != '/' || matches_any(scratch_files, slash + 1))
+    if (!slash || *path != '/' || matches_any(scratch_files, slash + 1) || is_log(path, slash + 1))
         return false;
     cleanup_free char *directory = str_printf("%.*s", (int)(slash - path), path);
     /* The files in /etc itself are accounts, the time zone and the like. */

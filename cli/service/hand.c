@@ -22,6 +22,7 @@ enum {
 
 struct hand_options {
     bool detach;
+    bool yes;
     int64_t timeout_ms;
 };
 
@@ -29,6 +30,15 @@ static const struct arg_option hand_options[] = {
     ARG_OPTION(struct hand_options, ARG_FLAG, detach, 'd', "detach", NULL, "do not wait"),
     ARG_OPTION(struct hand_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
                "how long to wait (default 5m)"),
+    ARG_END,
+};
+
+static const struct arg_option restart_options[] = {
+    ARG_OPTION(struct hand_options, ARG_FLAG, detach, 'd', "detach", NULL, "do not wait"),
+    ARG_OPTION(struct hand_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
+               "how long to wait (default 5m)"),
+    ARG_OPTION(struct hand_options, ARG_FLAG, yes, 'y', "yes", NULL,
+               "do not ask if a service would lose data"),
     ARG_END,
 };
 
@@ -108,6 +118,30 @@ static int act_on(struct cli *cli, char *name, const char *action, struct err *e
     return cli_call(cli, "service.act", &request, &reply, err);
 }
 
+static int add_findings_of(struct cli *cli, const struct dry_run_request *request,
+                           struct plan_reply *found, struct err *err)
+{
+    cleanup_of(plan_reply) struct plan_reply plan = {0};
+    const int rv = cli_call(cli, "service.foresee", request, &plan, err);
+    for (size_t k = 0; k < plan.findings_n; k++)
+        record_copy(&deploy_finding_type, &plan.findings[k], &LIST_ADD(found->findings));
+    return rv;
+}
+
+/* A node of 0.11.0 cannot foresee a restart. */
+static int confirm_restart(struct cli *cli, const struct names *names, bool yes, struct err *err)
+{
+    cleanup_of(plan_reply) struct plan_reply found = {0};
+    for (size_t i = 0; i < names->n; i++) {
+        const struct dry_run_request request = {.action = (char[]){"restart"},
+                                                .name = names->items[i]};
+        struct err ignored;
+        add_findings_of(cli, &request, &found, &ignored);
+    }
+    const int rv = deploy_findings_judge(&found, 0, deployer_of(false, yes), "restart", err);
+    return rv < 0 ? rv : 0;
+}
+
 static int act_on_all(struct cli *cli, const struct hand_options *o, const char *action,
                       int words_n, char **words, const char *what, struct err *err)
 {
@@ -120,6 +154,8 @@ static int act_on_all(struct cli *cli, const struct hand_options *o, const char 
         rv = add_word(cli, words[i], action, &names, err);
     if (rv == 0 && is_stop(action))
         dependents_first(cli, names.items, names.n);
+    if (rv == 0 && str_equal(action, "restart"))
+        rv = confirm_restart(cli, &names, o->yes, err);
     for (size_t i = 0; i < names.n && rv == 0; i++) {
         rv = act_on(cli, names.items[i], action, err);
         if (rv < 0 && names.n > 1 && !*err->object)
@@ -158,21 +194,21 @@ static int run_restart(struct cli *cli, const void *options, int n, char **words
     return act_on_all(cli, options, "restart", n, words, "The restart", err);
 }
 
-#define HAND_COMMAND(name_, summary_, details_, examples_)                                         \
+#define HAND_COMMAND(name_, options_, summary_, details_, examples_)                               \
     const struct command command_##name_ = {                                                       \
         .name = #name_,                                                                            \
         .usage = "[--detach] [--timeout DURATION] SERVICE|STACK...",                               \
         .summary = (summary_),                                                                     \
         .details = (details_),                                                                     \
         .examples = (examples_),                                                                   \
-        .options = hand_options,                                                                   \
+        .options = (options_),                                                                     \
         .options_size = sizeof(struct hand_options),                                               \
         .words_min = 1,                                                                            \
         .words_max = -1,                                                                           \
         .run = run_##name_,                                                                        \
     }
 
-HAND_COMMAND(stop, "stop services until they are started again",
+HAND_COMMAND(stop, hand_options, "stop services until they are started again",
              "Stop all tasks of the given services and wait until they exit. The replica\n"
              "count, revision and volumes are kept. A service stays stopped across restarts\n"
              "and deploys until you run 'wherry start'. A stack name selects all of its\n"
@@ -180,12 +216,12 @@ HAND_COMMAND(stop, "stop services until they are started again",
              "  wherry stop app.web\n"
              "  wherry stop app\n");
 
-HAND_COMMAND(start, "start stopped services",
+HAND_COMMAND(start, hand_options, "start stopped services",
              "Start services that were stopped with 'wherry stop', and wait until they are\n"
              "running.",
              "  wherry start app.web\n");
 
-HAND_COMMAND(restart, "replace all tasks of services, a few at a time",
+HAND_COMMAND(restart, restart_options, "replace all tasks of services, a few at a time",
              "Replace all tasks of the given services with new tasks of the same spec. As in\n"
              "a deploy, this follows update_config.",
              "  wherry restart app.web\n");
@@ -194,7 +230,6 @@ HAND_COMMAND(restart, "replace all tasks of services, a few at a time",
 
 struct rollback_options {
     struct hand_options hand;
-    bool yes;
     bool strict;
 };
 
@@ -364,18 +399,16 @@ static int check_dangers(struct cli *cli, const struct rollback_options *o,
 {
     cleanup_of(plan_reply) struct plan_reply found = {0};
     for (size_t i = 0; i < all->names.n; i++) {
-        cleanup_of(plan_reply) struct plan_reply plan = {0};
         const struct dry_run_request request = {.action = (char[]){"rollback"},
                                                 .name = all->names.items[i],
                                                 .revision = all->revisions[i]};
         struct err why;
-        if (cli_call(cli, "service.foresee", &request, &plan, &why) < 0 && o->strict &&
+        if (add_findings_of(cli, &request, &found, &why) < 0 && o->strict &&
             why.reason != REASON_REVISION_IS_CURRENT)
             return err_set_from(err, &why, why.code, "%s", why.msg);
-        for (size_t k = 0; k < plan.findings_n; k++)
-            record_copy(&deploy_finding_type, &plan.findings[k], &LIST_ADD(found.findings));
     }
-    int rv = deploy_findings_judge(&found, 0, deployer_of(o->strict, o->yes), "roll back", err);
+    int rv =
+        deploy_findings_judge(&found, 0, deployer_of(o->strict, o->hand.yes), "roll back", err);
     return rv < 0 ? rv : 0;
 }
 
@@ -432,7 +465,7 @@ const struct command command_rollback = {
                        "do not wait"),
             ARG_OPTION(struct rollback_options, ARG_DURATION, hand.timeout_ms, 0, "timeout",
                        "DURATION", "how long to wait (default 5m)"),
-            ARG_OPTION(struct rollback_options, ARG_FLAG, yes, 'y', "yes", NULL,
+            ARG_OPTION(struct rollback_options, ARG_FLAG, hand.yes, 'y', "yes", NULL,
                        "do not ask if a service would lose data or its protection"),
             STRICT_OPTION(struct rollback_options),
             ARG_END,

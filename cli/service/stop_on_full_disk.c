@@ -34,6 +34,17 @@ static bool add_services(struct cli *cli, char *word, bool removing, struct halt
     return true;
 }
 
+/* Nodes of 0.11.0 refuse the field "removing". They keep no files anyway. */
+static int ask_to_halt(struct cli *cli, struct halt_request request, struct halt_reply *reply,
+                       struct err *err)
+{
+    const int rv = cli_call(cli, "service.halt", &request, reply, err);
+    if (rv == 0 || !request.removing)
+        return rv;
+    request.removing = false;
+    return cli_call(cli, "service.halt", &request, reply, err);
+}
+
 /* Ask every full node once, also those that are done: they keep waiting for the command that
  * way. True when all are done. */
 static bool ask_all(struct cli *cli, struct node_list_reply *nodes, struct halt_request request,
@@ -47,7 +58,7 @@ static bool ask_all(struct cli *cli, struct node_list_reply *nodes, struct halt_
         if (!node->disk_full || !str_equal(node->status, "up"))
             continue;
         request.node = node->name;
-        if (cli_call(cli, "service.halt", &request, &reply, &err) < 0) {
+        if (ask_to_halt(cli, request, &reply, &err) < 0) {
             cli_warn(
                 "the disk on %s is full, and its tasks cannot be stopped until space is freed: %s",
                 node->name, err.msg);
@@ -65,7 +76,7 @@ static bool ask_all(struct cli *cli, struct node_list_reply *nodes, struct halt_
 static void halt(struct cli *cli, struct node_list_reply *nodes, int n, char **words, bool removing,
                  int64_t timeout_ms)
 {
-    struct halt_request request = {0};
+    struct halt_request request = {.removing = removing};
     int64_t deadline_ms = clock_boot_ms() + timeout_ms;
     bool go = true; /* "rm" goes on after a wrong name; "stop" does nothing then */
     for (int i = 0; i < n && go; i++)

@@ -18,7 +18,7 @@ struct service_act_request {
 } RECORD(service_act_request);
 
 /* What a change would do to tasks, told as by stack.plan: "scale" service @name to @replicas, or
- * "drain" member @name. */
+ * "drain" member @name. For "rollback" and "restart" the reply has only findings. */
 struct dry_run_request {
     char *action;
     char *name;
@@ -32,6 +32,7 @@ struct halt_request {
     char *node;
     char **services; /* "app.web" */
     size_t services_n;
+    bool removing; /* the services are to be removed, so their files outside volumes can go */
 } RECORD(halt_request);
 
 struct halt_reply {

@@ -138,6 +138,21 @@ void layer_plan_risks(const struct plan_states *states, const char *stack,
     for_each_writer(states, stack, facts, add_layer_risk, risks);
 }
 
+/* --- a restart -------------------------------------------------------------------------------- */
+
+/* What tasks have reported can be a minute old, so it does not count here. */
+void layer_plan_restart(struct store *store, const struct service *service,
+                        struct plan_reply *reply)
+{
+    cleanup_free char *title = str_printf("%s.%s", service->stack, service->name);
+    if (task_layer_matters(&service->spec) && task_layer_restart_deletes(store, service->stack))
+        dangers_add(
+            reply, DEPLOY_DANGEROUS, REASON_WRITTEN_FILES, title,
+            "the disk quota of %s is used up, so a restart deletes all files that %s has written "
+            "outside its volumes; to keep them, free some space or raise the quota first",
+            service->stack, title);
+}
+
 /* --- a drain ---------------------------------------------------------------------------------- */
 
 static bool leaves_layer(struct store *store, const struct task *task, bool live)

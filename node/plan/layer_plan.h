@@ -23,6 +23,10 @@ void layer_plan_deploy(const struct plan_states *states, const char *stack,
 void layer_plan_risks(const struct plan_states *states, const char *stack,
                       const struct plan_facts *facts, struct risks *risks);
 
+/* Add a dangerous finding to @reply if a restart of @service deletes such data. */
+void layer_plan_restart(struct store *store, const struct service *service,
+                        struct plan_reply *reply);
+
 /* Add a "data" item to @reply for each task that leaves data behind if node @node_id is drained.
  * With @live, tasks that can move with their memory take their data along. */
 void layer_plan_drain(struct store *store, int64_t node_id, bool live,

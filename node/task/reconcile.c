@@ -308,7 +308,7 @@ void reconcile_read(struct reconcile *r)
         read_tasks(r);
 }
 
-void reconcile_halt(struct reconcile *r, int64_t task_id)
+void reconcile_halt(struct reconcile *r, int64_t task_id, bool removing)
 {
     struct agent *a = find_agent(r, task_id);
     if (!a || spec_is_standalone(&a->spec)) /* it would lose its files */
@@ -316,6 +316,7 @@ void reconcile_halt(struct reconcile *r, int64_t task_id)
     if (!a->halted)
         log_info("node", "stopping %s on request while the disk is full", a->id);
     a->halted = true;
+    a->removing = removing;
     a->quiet_ms = clock_boot_ms() + HALT_QUIET_MS;
     agent_cancel_fetch(a);
     reconcile_wake(r);

@@ -29,8 +29,9 @@ void reconcile_wake(struct reconcile *r);
 void reconcile_read(struct reconcile *r);
 
 /* End task @task_id although the state does not say so yet. The leader is told once the state does,
- * or some seconds after the last call: told at once, it would start a successor. */
-void reconcile_halt(struct reconcile *r, int64_t task_id);
+ * or some seconds after the last call: told at once, it would start a successor. Its files outside
+ * volumes are kept unless the user is @removing its service. */
+void reconcile_halt(struct reconcile *r, int64_t task_id, bool removing);
 
 /* End the task of container @id, so that the leader replaces it. False: it is not a live task of a
  * service. */

@@ -156,14 +156,6 @@ int64_t layer_data_find(struct runtime *rt, const char *id, struct written_files
     return entries;
 }
 
-int64_t layer_data_bytes(struct runtime *rt, const char *id)
-{
-    cleanup_free char *upper = container_file_path(rt, id, "upper");
-    struct tree_size size = {0};
-    tree_size_add(upper, NULL, &size);
-    return size.bytes;
-}
-
 /* --- keeping ---------------------------------------------------------------------------------- */
 
 /* Returns true if @layer has anything in @directory. */

@@ -26,9 +26,6 @@ int64_t layer_data_find_in(const char *upper, char *const *layers, int64_t entri
 /* Do the same for container @id. One that does not exist has no data. */
 int64_t layer_data_find(struct runtime *rt, const char *id, struct written_files *ret);
 
-/* Return the disk space that the whole layer of container @id takes. */
-int64_t layer_data_bytes(struct runtime *rt, const char *id);
-
 /* One directory that is to be kept. */
 struct layer_data_order {
     const char *id;        /* of a container that does not run, and is about to be removed */

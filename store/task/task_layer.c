@@ -2,6 +2,7 @@
 #include "store/task/task_layer.h"
 
 #include "base/base.h"
+#include "store/quota/disk_quota_remaining.h"
 #include "store/spec/spec_change.h"
 
 bool task_layer_matters(const struct spec *spec)
@@ -23,6 +24,16 @@ static bool gains_storage(const struct spec *old, const struct spec *new)
     return false;
 }
 
+/* Changing a constraint is how Swarm's users move a task. */
+static bool recreates(const struct spec *old, const struct spec *new)
+{
+    struct spec unmoved = *new; /* shallow */
+    unmoved.constraints = old->constraints;
+    unmoved.constraints_n = old->constraints_n;
+    unmoved.max_per_node = old->max_per_node;
+    return spec_replaces(old, &unmoved);
+}
+
 bool task_layer_is_kept(const struct task *task, const struct spec *spec,
                         const struct service *service)
 {
@@ -34,5 +45,12 @@ bool task_layer_is_kept(const struct task *task, const struct spec *spec,
         return true;
     if (service->removed || (new->mode == MODE_REPLICATED && task->slot > new->replicas))
         return false;
-    return !spec_replaces(spec, new) || gains_storage(spec, new);
+    return !recreates(spec, new) || gains_storage(spec, new);
+}
+
+bool task_layer_restart_deletes(struct store *store, const char *stack)
+{
+    cleanup_of(disk_balance) struct disk_balance balance;
+    disk_balance_read(store, &balance);
+    return disk_balance_room(&balance, stack).level != DISK_BELOW;
 }

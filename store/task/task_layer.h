@@ -13,6 +13,8 @@
 
 #include "store/model.h"
 
+struct store;
+
 enum {
     TASK_LAYER_LEVEL = 12,
 };
@@ -25,5 +27,9 @@ bool task_layer_matters(const struct spec *spec);
  * is @service. */
 bool task_layer_is_kept(const struct task *task, const struct spec *spec,
                         const struct service *service);
+
+/* Return true if a restart deletes the data of the tasks of @stack. That is how a tenant, who
+ * cannot delete old data, gets back within its disk quota. */
+bool task_layer_restart_deletes(struct store *store, const char *stack);
 
 #endif

@@ -52,7 +52,12 @@ three_vote() { [ "$(w 1 node ls --json | jq 'map(select(.votes)) | length')" = 3
 test_case "two more members" wait_for 60 "three voters" three_vote
 test_case "a container fills the disk of one" hog two ""
 wait_for 30 "n2 to know" known_full 2
-test_case "it is removed through another member" w 2 rm --timeout 2m two
+test_case "a stop keeps what it wrote" eval 'w 2 stop --timeout 2m two.hog && find "$LAB_DATA/1" -name big -size +100M | grep -v /containers/'
+test_case "which can be deleted on the full disk" w 2 volume old rm _two.hog.1.other.files-1
+wait_for 30 "the spare" has_spare
+test_case "another container fills it" hog again ""
+wait_for 30 "n2 to know" known_full 2
+test_case "it is removed through another member" w 2 rm --timeout 2m two again
 test_case "which frees the disk" wait_for 30 "the spare" has_spare
 
 token=$(w 2 token create -q --role deployer ci)

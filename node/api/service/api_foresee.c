@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* service.foresee: what scaling or rolling back a service, or draining a member would do. */
+/* service.foresee: what scaling, restarting or rolling back a service, or a drain would do. */
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
@@ -95,14 +95,35 @@ static int scale(struct api_call *c, struct store *copy, const struct dry_run_re
     return rv;
 }
 
+static int find_visible_service(struct api_call *c, const char *name, struct service *ret,
+                                struct err *err)
+{
+    if (store_find(c->daemon->store, TABLE_SERVICE, name, ret) < 0 ||
+        !caller_sees(&c->caller, ret->stack))
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, name,
+                              "no such service: %.130s (see 'wherry ls')", name);
+    return 0;
+}
+
+static void answer_restart(struct api_call *c, const struct dry_run_request *r)
+{
+    cleanup_of(service) struct service s = {0};
+    cleanup_of(plan_reply) struct plan_reply reply = {0};
+    struct err err;
+    if (find_visible_service(c, str_or_empty(r->name), &s, &err) < 0) {
+        api_fail(c, &err);
+        return;
+    }
+    layer_plan_restart(c->daemon->store, &s, &reply);
+    api_reply(c, &reply);
+}
+
 static int roll_back(struct api_call *c, struct store *copy, const struct dry_run_request *r,
                      char **ret_stack, struct err *err)
 {
     cleanup_of(service) struct service s = {0};
-    const char *name = str_or_empty(r->name);
-    if (store_find(copy, TABLE_SERVICE, name, &s) < 0 || !caller_sees(&c->caller, s.stack))
-        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, name,
-                              "no such service: %.130s (see 'wherry ls')", name);
+    if (find_visible_service(c, str_or_empty(r->name), &s, err) < 0)
+        return err->code;
     const struct change_service_rollback change = {s.stack, s.name, s.revision, r->revision};
     if (foresee_apply(copy, clock_wall_ms(), CHANGE_SERVICE_ROLLBACK, &change, err) < 0)
         return err->code;
@@ -131,6 +152,10 @@ void api_service_foresee(struct api_call *c, const void *request)
     char *stack = NULL;
     int64_t node_id = 0;
     struct err err = {0};
+    if (str_equal(r->action, "restart")) {
+        answer_restart(c, r);
+        return;
+    }
     int rv = foresee_copy(c->daemon->store, &before, &err);
     if (rv == 0)
         rv = foresee_copy(c->daemon->store, &copy, &err);

@@ -39,7 +39,7 @@ static void halt_tasks(struct api_call *c, const struct halt_request *r, struct 
         if (!(a->halted || space_is_short(c->daemon)) || !is_meant(c, r, &a->task) ||
             spec_is_standalone(&a->spec))
             continue;
-        reconcile_halt(reconcile, a->task_id);
+        reconcile_halt(reconcile, a->task_id, r->removing);
         reply->tasks++;
         reply->done = reply->done && has_ended(a);
     }

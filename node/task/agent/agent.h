@@ -59,6 +59,7 @@ struct agent {
     struct spec spec; /* what the task runs */
     bool row_gone;    /* the store has no such task any more */
     bool halted;      /* it is to end, whatever its row says: reconcile_halt() */
+    bool removing;    /* … because a user is removing its service */
     int64_t quiet_ms; /* … and that is not reported before this boot time, unless the row agrees */
     bool known;       /* the runtime was asked what there is of it */
 

@@ -8,11 +8,9 @@
 #include "node/task/storage/storage_watcher.h"
 #include "runtime/volume/old_data.h"
 #include "store/level.h"
-#include "store/quota/disk_quota_remaining.h"
 #include "store/task/task_layer.h"
 
 enum {
-    FULL_DISK_KEPT_BYTES = 16 << 20,
     UNSENT_EVENTS_MAX = 256,
     RECOUNT_MS = 60000,
 };
@@ -21,28 +19,19 @@ enum {
 
 /* --- one task --------------------------------------------------------------------------------- */
 
-static bool has_used_up_quota(struct store *store, const char *stack)
-{
-    cleanup_of(disk_balance) struct disk_balance balance;
-    disk_balance_read(store, &balance);
-    return disk_balance_room(&balance, stack).level != DISK_BELOW;
-}
-
 void kept_files_begin(const struct agent *a, struct kept_files *ret)
 {
     struct store *store = a->daemon->store;
     const struct task *task = &a->task;
     cleanup_of(service) struct service service = {0};
     *ret = (struct kept_files){0};
-    if (store_get(store, TABLE_SERVICE, task->service_id, &service) < 0)
+    if (store_get(store, TABLE_SERVICE, task->service_id, &service) < 0 || a->removing)
         service.removed = true;
     if (a->run == 0 || a->state == TASK_COMPLETE || !task_layer_is_kept(task, &a->spec, &service))
         return;
-    /* A restart is how a tenant, who cannot delete old data, gets back within its quota. */
     ret->frees_quota = !task->keeps_written && service.spec.restarts != a->spec.restarts &&
-                       has_used_up_quota(store, task->stack);
+                       task_layer_restart_deletes(store, task->stack);
     ret->task = str_printf("%s.%s.%" PRId64, task->stack, task->service, task->slot);
-    ret->frees_disk = a->halted && a->quiet_ms != 0;
 }
 
 /* With "_STACK." in front, it counts toward its stack's quota, and no service can mount it. */
@@ -82,10 +71,9 @@ int kept_files_save(struct runtime *rt, const char *id, struct kept_files *kept,
         layer_data_find(rt, id, &files);
     if (files.directories_n == 0)
         return 0;
-    if (kept->frees_quota ||
-        (kept->frees_disk && layer_data_bytes(rt, id) > FULL_DISK_KEPT_BYTES)) {
-        LIST_ADD(kept->events) = str_printf("its files outside volumes were deleted to free %s",
-                                            kept->frees_quota ? "its disk quota" : "the full disk");
+    if (kept->frees_quota) {
+        LIST_ADD(kept->events) =
+            str_copy("its files outside volumes were deleted to free its disk quota");
         return 0;
     }
     /* A process that is left could put a link in the place of a directory. */

@@ -21,7 +21,6 @@ struct daemon;
 
 struct kept_files {
     char *task;       /* "shop.web.1"; NULL: nothing is to be kept */
-    bool frees_disk;  /* a user has stopped it on a full disk, so only a little is kept */
     bool frees_quota; /* a user has restarted it with no disk quota left, so nothing is kept */
     char **events;
     size_t events_n;

@@ -16,9 +16,11 @@ chunk="head -c $MIB /dev/zero"
 # --- ways to use space ----------------------------------------------------------------------------
 
 test_case "a writable layer counts" eval 'limited_tenant layer 1 && flood layer "$chunk >/f\$i" && gets_stopped layer'
-test_case "a restart frees the layer" eval 'w 1 restart layer.app && wait_for 30 "it" uses_mib layer 0'
+declines_restart() { echo n | script -qec "$WHERRY -H unix://$LAB_RUN/1/wherry.sock restart layer.app" /dev/null; }
+test_case "a restart asks before it deletes the layer" says "a restart deletes all files that layer.app" declines_restart
+test_case "a script is warned, and frees it" eval 'prints "a restart deletes" w 1 restart layer.app && wait_for 30 "it" uses_mib layer 0'
 test_case "and says so" soon prints "deleted to free its disk quota" w 1 events
-test_case "within the quota it keeps the files" eval 'inside layer "echo mine >/note" && w 1 restart layer.app &&
+test_case "within the quota it keeps the files" eval 'inside layer "echo mine >/note" && lacks deletes w 1 restart layer.app &&
     soon prints _layer.app.1.other w 1 volume old ls'
 test_case "logs count" eval 'limited_tenant logs 1 "logging: {options: {max-size: 500m}}" &&
     flood logs "yes 0123456789012345678901234567890123456789 | head -c $MIB >/proc/1/fd/1" && gets_stopped logs'

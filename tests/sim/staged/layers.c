@@ -103,6 +103,14 @@ STAGED_RUN(layer_data_is_dropped_only_where_docker_drops_it)
     within(30, count_kept() == 3);
 }
 
+STAGED_RUN(layer_data_is_kept_when_a_constraint_moves_its_task)
+{
+    begin_on_n3();
+    save_flows();
+    deploy_red("deploy: {placement: {constraints: [node.hostname == n1]}}");
+    within(30, has_flows(N3, KEPT));
+}
+
 STAGED_RUN(layer_data_makes_a_task_wait_for_a_reboot)
 {
     begin_on_n3();

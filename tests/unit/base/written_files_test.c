@@ -46,6 +46,7 @@ static void data_is_named_by_where_its_volume_belongs(void **state)
     assert_sum("/data/flows.json /data/lib/flows/a.json", "/data");
     assert_sum("/home/postgres/etcd1.etcd/member/snap/db", "/home/postgres/etcd1.etcd");
     assert_sum("/var/lib/db/000003.log /etc/pihole/gravity.db", "/etc/pihole and /var/lib/db");
+    assert_sum("/kafka/logs/t-0/00000000.log /app/logs/20270102.log /srv/log/current", "/kafka");
     assert_sum("/app/data/a /app/uploads/b /app/db.sqlite /apple/c", "/app and /apple");
     assert_sum("/library/a /dump.rdb /running/b", "/, /library and /running");
 }

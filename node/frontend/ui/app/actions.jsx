@@ -147,6 +147,15 @@ export function Foresight({ request }) {
   );
 }
 
+function Dangers({ request }) {
+  const findings = useCall("service.foresee", request).data?.findings ?? [];
+  return findings.map((finding) => (
+    <p key={finding.message} class="notice bad" role="alert">
+      {finding.message}
+    </p>
+  ));
+}
+
 function Scale({ from, ...props }) {
   const [text, setText] = useState(from);
   const request = { name: props.subject, replicas: Math.trunc(+text) };
@@ -178,9 +187,10 @@ function Scale({ from, ...props }) {
 export const isJob = (service) => service.mode.endsWith("job");
 
 /** A node with a full disk takes no changes, so it has to be told directly to end tasks. As cli/service/stop_on_full_disk.c. */
-async function haltOnFullDisks(services) {
+async function haltOnFullDisks(services, removing = false) {
   for (const { name: node } of cluster.nodes.filter((n) => n.disk_full && n.status === "up")) {
-    const halt = () => call("service.halt", { node, services: services.map((s) => s.name) });
+    const request = { node, services: services.map((s) => s.name) };
+    const halt = () => call("service.halt", { ...request, removing }).catch(() => call("service.halt", request));
     for (let i = 0; i < 120 && !(await halt().catch(() => ({ done: true }))).done; i++) await sleep(500);
   }
 }
@@ -200,6 +210,7 @@ export function ServiceActions({ name, services }) {
           before={() => action === "stop" && haltOnFullDisks(request)}
         >
           {text}
+          {action === "restart" && request.map((each) => <Dangers key={each.name} request={each} />)}
         </Action>
       )
     );
@@ -234,7 +245,7 @@ export function ServiceActions({ name, services }) {
         subject={name}
         verb={one ? "service.act" : "stack.remove"}
         request={one ? { name, action: "remove" } : { name }}
-        before={() => haltOnFullDisks(services)}
+        before={() => haltOnFullDisks(services, true)}
         after={() => (location.hash = "#/stacks")}
       >
         Stops all tasks and deletes the settings and history. Volumes are kept.
