@@ -264,4 +264,14 @@ await test("a stack shows its quota", async () => {
   await lab("w 1 quota rm shop");
 });
 
+await test("a restart that deletes files says so first", async () => {
+  await lab("w 1 exec shop.db dd if=/dev/zero of=/big bs=1M count=8 && w 1 quota set shop disk=5m");
+  await lab("soon shows '\"disk_quota\"' w 1 status --json");
+  await go("stacks/shop.db");
+  await button("Restart shop.db").click();
+  await see("a restart deletes all files that shop.db", "dialog");
+  await button("Cancel").click();
+  await lab("w 1 quota rm shop");
+});
+
 await browser.close();
