@@ -5,6 +5,7 @@
 #
 #   PUBLISHED_APPS    a directory with the checkouts that --sources lists, each called OWNER+REPOSITORY
 #   APPS, ENGINES     limit a run, as in APPS="gitea caddy" ENGINES=docker
+#   LABS              how many labs run side by side: 3, or 1 if APPS is set
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/e2e/lib/machines/lib.sh
@@ -17,6 +18,15 @@
 [ -d "${PUBLISHED_APPS:-}" ] || { echo "skip published applications: set PUBLISHED_APPS to a directory"; exit; }
 PUBLISHED_APPS=$(realpath "$PUBLISHED_APPS")
 "$top/tests/differential/get_docker.sh" "$top/build/docker" || exit 1
+
+# Each lab is a run of this script, and takes the next application that has no directory in $TAKEN_APPS yet.
+if [ -z "${TAKEN_APPS:-}" ]; then
+    taken=$(mktemp -d) || exit 1
+    trap 'rm -r "$taken"' EXIT
+    [ -z "${APPS:-}" ] || LABS=${LABS:-1}
+    seq "${LABS:-3}" | xargs -P 0 -I % env "TAKEN_APPS=$taken" "LAB_SUFFIX=${LAB_SUFFIX:-}%" bash "$0"
+    exit
+fi
 
 apps_begin published "${WHERRY%/*}" 9
 LAB_PROFILES=systemd start_machine 4
@@ -33,6 +43,7 @@ engines=${ENGINES:-docker wherry}
 [[ $engines != *wherry* ]] ||
     test_case "the cluster has a backup target" client backup target set --key-out recovery.key --schedule off "$LAB_DATA/backups"
 for application in ${APPS:-$(basename -s .sh "$recipes"/apps/*.sh)}; do
+    mkdir "$TAKEN_APPS/$application" 2>/dev/null || continue
     for target in $engines; do run_app "$application" "$target"; done
 done
 finish

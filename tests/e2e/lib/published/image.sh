@@ -67,6 +67,15 @@ make_base() {
     mv "$out/base.new" "$out/base.tar"
 } 8>"$out/base.lock"
 
+# For pack, which would compress the base for every image, and each layer for both versions.
+zstd() {
+    local tar=${*: -1}
+    if [ ! "$tar.zst" -nt "$tar" ]; then
+        command zstd "$@" >"$work/compressed" && mv "$work/compressed" "$tar.zst" || exit 1
+    fi
+    cat "$tar.zst"
+}
+
 # Docker 26 reads only its own index.
 add_docker_manifest() { # add_docker_manifest ARCHIVE REFERENCE
     local digest
@@ -96,8 +105,8 @@ tar_layer "$out/$image" "$work/layer" "${left_out[@]}" --xattrs-exclude='trusted
 config=$("$here/image_config.py" "${dockerfiles[@]}")
 for version in 1 2; do
     echo $version >"$work/version/etc/image-version"
-    tar_layer "$work/version" "$work/version.tar"
-    REFERENCE=stand-in/$image:$version pack "$image-$version" "$config" {"$out/base.tar","$work/layer","$work/version.tar"}:zstd >/dev/null
+    tar_layer "$work/version" "$work/$version.tar"
+    REFERENCE=stand-in/$image:$version pack "$image-$version" "$config" {"$out/base.tar","$work/layer","$work/$version.tar"}:zstd >/dev/null
     add_docker_manifest "$out/$image-$version.tar" "stand-in/$image:$version"
 done
 rm -rf "$work"

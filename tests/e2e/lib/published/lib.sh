@@ -78,7 +78,7 @@ docker_reboot() {
 wherry_exec() { client exec "$app.$1" "${@:2}"; }
 wherry_deploy() { on 9 env -C "$project" "PWD=$project" wherry deploy --yes --pull; }
 wherry_logs() { client ps "$app" && client logs --tail 200 "$app"; }
-wherry_load() { client image load "$1" && client image tag "$2" "$3"; }
+wherry_load() { on 1 wherry image load "$1" && on 1 wherry image tag "$2" "$3"; }
 
 wherry_remove() {
     local n
@@ -111,12 +111,15 @@ wherry_restore() { client backup now "$app" && wherry_remove && lacks "${app}_" 
 
 # --- the life of an application -------------------------------------------------------------------
 
+# The machines see $LAB_DATA, which may be on another file system.
+offer_archive() { rm -f "$LAB_DATA/image.tar" && { ln "$1" "$LAB_DATA/image.tar" 2>/dev/null || cp "$1" "$LAB_DATA/image.tar"; }; }
+
 load_version() { # load_version 1|2: under the names that the Compose file has
     local references reference image
     references=$(docker_compose config --images | sort -u) && [ -n "$references" ] || return 1
     for reference in $references; do
         image=${reference##*/} && image=${image%:*} && image=${stand_ins[$image]:-$image}
-        "$recipes/image.sh" "$image" && cp "$built/$image-$1.tar" "$LAB_DATA/image.tar" &&
+        "$recipes/image.sh" "$image" && offer_archive "$built/$image-$1.tar" &&
             "${engine}_load" "$LAB_DATA/image.tar" "stand-in/$image:$1" "$reference" || return 1
     done
 }
