@@ -4,11 +4,12 @@
 # What pods leave behind in the lab of lab.sh. Call remember_clean_state once no pod exists, and
 # nothing_is_left after later pods are gone.
 
-# Everything that a pod may add, one item a line. The cgroups of the QoS classes belong to no pod.
+# Everything that a pod may add, one item a line. The cgroups of the QoS classes belong to no pod,
+# and neither do the mounts of other labs, which the node inherits at each boot.
 lab_inventory() {
     # shellcheck disable=SC2016
     kube_enter bash -c '
-        cut -d" " -f5 /proc/self/mountinfo | sed "s/^/mount /"
+        cut -d" " -f5 /proc/self/mountinfo | grep -vP "^/(run/netns|run|var/lib)/wherry-(?!cri/)" | sed "s/^/mount /"
         ip -o link | awk "{print \"link\", \$2}"
         iptables-save | grep -E "^-A" | sed "s/^/rule /"
         find /var/lib/cni/networks -type f -name "198.*" -printf "address %f\n"
