@@ -207,6 +207,10 @@ static bool any_gets_tasks(const struct users *users)
 
 /* --- places ----------------------------------------------------------------------------------- */
 
+enum {
+    EMPTY_SLOT_LEVEL = 12,
+};
+
 static int64_t id_of(const struct node *node)
 {
     return node ? node->id : 0;
@@ -303,7 +307,10 @@ static void place_slot(struct store *store, const struct offsite_restore *row,
     const struct slot_data *data = offsite_item_slot(index, row->destination);
     const struct dataset_copy copy =
         data ? data_index_locate(index, data, &data->current) : (struct dataset_copy){0};
-    const struct node *node = dataset_copy_node(&copy);
+    /* No task would look for data in a copy that is recorded as empty. */
+    const bool is_empty =
+        data && data->current.targets_n == 0 && store_level(store) >= EMPTY_SLOT_LEVEL;
+    const struct node *node = is_empty ? NULL : dataset_copy_node(&copy);
     if ((row->fresh || !node) && find_task(store, &users, &task)) {
         ret->node_id = task.node_id;
         ret->generation = task.volume_generation;

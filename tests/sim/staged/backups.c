@@ -2,6 +2,8 @@
 /* What backups do about data that a fault has left behind. */
 #include "stage.h"
 
+#include "base/fs/file.h"
+
 STAGED_RUN(a_slot_that_started_empty_is_backed_up_once_that_is_accepted)
 {
     form_cluster_of(3);
@@ -102,4 +104,36 @@ STAGED_RUN(clients_are_kept_out_while_a_dump_is_loaded)
     expect(lines(succeeds(N1, "backup restores"), "loading the dump"));
     within(30, world->machines[N1].backends == 1 && site_has_task());
     expect(!lines(succeeds(N1, "backup restores"), "loading the dump"));
+}
+
+static const char *path_of_marker(void)
+{
+    const struct box *b = next_running("shop.db", NULL);
+    expect(*b->mount.source);
+    return machine_path(b->machine, str_printf("%s/marker", b->mount.source));
+}
+
+/* The slot's row outlives its pruned volume, and the task is created long after the restore. */
+STAGED_RUN(a_restored_anonymous_volume_reaches_a_task_that_starts_late)
+{
+    form_cluster_of(3);
+    succeeds(N1, "backup target set /server/backups --key-out /server/key");
+    compose("shop", "services:\n"
+                    "  slow: {image: web, environment: {STARTS_MS: 20000},"
+                    " healthcheck: {test: [CMD, check], interval: 1s, start_period: 1m}}\n"
+                    "  db: {image: db, environment: {SERVICE: shop.db}, volumes: [/anonymous],"
+                    " depends_on: {slow: {condition: service_healthy}}}");
+    succeeds(N1, "deploy -f shop/compose.yaml");
+    const int last = (next_running("shop.db", NULL)->machine + 1) % 3;
+    succeeds(N1, "service move shop.db.1 n%d", last + 1);
+    within(60, running("shop.db") == 1 && next_running("shop.db", NULL)->machine == last);
+    expect(file_write_fast(path_of_marker(), "rows", 4, 0644, NULL) == 0);
+    succeeds(N1, "backup now shop");
+    succeeds(N1, "rm shop");
+    for (int n = 1; n <= 3; n++)
+        succeeds(N1, "volume prune --all --node n%d", n);
+    succeeds(N1, "node pause n%d", last + 1);
+    succeeds(N1, "backup restore shop");
+    within(90, serving("shop.db") == 1);
+    expect(file_exists(path_of_marker()));
 }
