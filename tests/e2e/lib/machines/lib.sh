@@ -32,6 +32,7 @@ machine_up() {
     [ -z "${3:-}" ] || local LAB_PROFILES=systemd # a bare system has no iptables
     host_net "$1"
     mkdir -p "$LAB_RUN/$1" "$LAB_DATA/$1" "$LAB_DATA/home/$2"
+    : >"$LAB_RUN/$1.log" # the wait below must not find the line of an earlier boot
     top=$top LAB_RUN=$LAB_RUN LAB_DATA=$LAB_DATA WHERRY=$WHERRY setsid nsenter --net="/run/netns/$LAB-$1" \
         unshare --mount --uts --pid --kill-child "$top/tests/e2e/lib/machines/boot.sh" "$@" >"$LAB_RUN/$1.log" 2>&1 </dev/null &
     echo $! >"$LAB_RUN/$1.pid"
