@@ -6,7 +6,7 @@
 #   make check-long-status    the last result of each part
 
 # Root and the packages of CI are enough for these.
-GROUP_namespaces = ci lint sim fuzz cluster network storage churn steady stories services runtime images git sleep tenants lxc
+GROUP_namespaces = ci lint sim planted fuzz cluster network storage churn steady stories services runtime images git sleep tenants lxc
 # These also fetch outside programs or Debian systems, or are about such a program.
 GROUP_programs = backups apps docker profiles ingress security kubernetes cri published self-hosted ui machines macos docs release newest debian13 bare
 # These run guests in QEMU.
@@ -169,6 +169,9 @@ long-lint: deps-test
 long-sim: deps-check
 	$(MAKE) -s say= -j$$(nproc) check-sim
 	LONG=10 SIM_CLUSTER_DAYS=2000 SIM_DAYS=500 SIM_SYSTEM_SEEDS=800 SIM_SYSTEM_FROM=$$(date +%s) tests/run.sh $(SIM)
+
+long-planted: deps-check
+	tests/sim/planted.sh
 
 long-fuzz: deps-test
 	$(MAKE) -s say= -j$$(nproc) fuzz FUZZ_SECONDS=60

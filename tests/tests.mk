@@ -23,6 +23,7 @@ OWN_FIRST = -Wl,-z,muldefs
 
 $(O)/tests/%_test: $(O)/tests/%_test.o $(TEST_LIB)
 	$(call say,LD $@)
+	$(BEFORE_LINK)
 	$(Q)$(CC) $(ALL_LDFLAGS) $(OWN_FIRST) $(TEST_LDFLAGS) -o $@ $(filter %.o,$^) $(TEST_FIRST) $(TEST_LIB) $(LIBS) $(FETCH_LIBS) \
 	  -lcmocka
 
@@ -48,6 +49,31 @@ $(O)/tests/sim/cluster_test: TEST_LDFLAGS = \
 # Real daemons and commands on modelled machines. It replaces threads and system calls, which sanitizers do too.
 $(O)/tests/sim/system_test $(O)/tests/sim/staged_test: $(call obj,$(wildcard tests/sim/system/*.c))
 $(O)/tests/sim/staged_test: $(call obj,$(wildcard tests/sim/staged/*.c))
+
+# With -fPIC the compiler assumes that any exported function may be replaced, so it neither inlines one nor binds a call
+# to it locally. What users get is not compiled that way, so the simulation cannot use those objects.
+REPLACEABLE := $(filter $(TEST_LIB_OBJECTS),$(call obj,$(filter %.c,$(file <tests/sim/modelled.txt))))
+ifneq ($(filter release debug coverage,$(MODE)),)
+$(REPLACEABLE): private ALL_CFLAGS += -fPIC
+$(REPLACEABLE): tests/sim/modelled.txt
+CHECK_MODELLED = $(Q)tests/sim/modelled.sh $(filter %.o,$^) / $(REPLACEABLE) / $(filter-out $(REPLACEABLE),$(TEST_LIB_OBJECTS))
+else
+CHECK_MODELLED = $(error build the system simulation without OPTIMIZED and SAN)
+endif
+$(O)/tests/sim/system_test $(O)/tests/sim/staged_test: tests/sim/modelled.sh
+$(O)/tests/sim/system_test $(O)/tests/sim/staged_test: private BEFORE_LINK = $(CHECK_MODELLED)
+
+# What tests/sim/planted.sh needs to build system_test with some other objects.
+.PHONY: planted-commands check-planted
+planted-commands: $(O)/tests/sim/system_test
+	@echo $(O)
+	@echo $(TEST_LIB_OBJECTS)
+	@echo $(CC) $(filter-out $(WARN),$(ALL_CFLAGS)) -w -fPIC
+	@echo $(CC) $(ALL_LDFLAGS) $(OWN_FIRST) $<.o $(call obj,$(wildcard tests/sim/system/*.c))
+	@echo $(TEST_LIB) $(LIBS) $(FETCH_LIBS) -lcmocka
+
+check-planted:
+	@tests/sim/planted.sh --applies
 
 $(O)/tests/sim/story_client: $(call obj,tests/sim/story_client.c $(addprefix tests/sim/system/,docker_client.c stacks.c world.c wrong_calls.c)) $(TEST_LIB)
 	$(call say,LD $@)
@@ -156,7 +182,7 @@ check-more-scripts:
 	tests/run_scripts.sh $(filter-out $(FIRST_SCRIPTS),$(SCRIPTS))
 
 # What keeps the processors busy.
-COMPUTED = check-layers check-symbols check-docs check-lint-quick check-listed check-warnings check-unsanitized check-tidy-quick check-san
+COMPUTED = check-layers check-symbols check-docs check-lint-quick check-listed check-planted check-warnings check-unsanitized check-tidy-quick check-san
 check-more-computed:
 	@status=0; for target in $(COMPUTED); do tests/cpu_time.py $$target $(MAKE) $$target || status=1; done; exit $$status
 
