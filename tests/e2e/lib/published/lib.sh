@@ -39,7 +39,9 @@ from_laptop() {
 }
 
 # on_the_side IMAGE COMMAND...: the same in the background, until the application is removed.
-on_the_side() { from_laptop "$1" sh -c '"$@" & while [ -e .running ]; do sleep 1; done' sh "${@:2}" >>"$LAB_RUN/side.log" 2>&1 & }
+on_the_side() {
+    { flock -s 9 && from_laptop "$1" sh -c '"$@" & while [ -e .running ]; do sleep 1; done' sh "${@:2}"; } 9>>"$LAB_RUN/side.log" >&9 2>&1 &
+}
 
 # serve_project: the laptop serves the project directory on port 8000.
 serve_project() { "$recipes/image.sh" busybox && on_the_side busybox busybox httpd -f -p 8000; }
@@ -174,5 +176,6 @@ run_app() { # run_app APP docker|wherry
     [ "$failed" = "$failed_before" ] || last_failed=$app
     [ -z "${KEEP:-}" ] || return 0
     rm "$project/.running"
+    flock -w 30 "$LAB_RUN/side.log" true # the next run needs the ports of what ran on the side
     test_case "$app is removed from $engine" "${engine}_remove"
 }
