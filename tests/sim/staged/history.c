@@ -153,6 +153,7 @@ STAGED_RUN(history_survives_a_lost_record_but_not_its_service)
     form_cluster_of(1);
     deploy_release(0, "app", 1, "");
     succeeds(N1, "stop app.web");
+    pass_time(35000); /* the history is not synced, so the disk must write it back */
     reboot_machine(N1);
     expect(str_equal(succeeds(N1, "ps -a --format {revision} app"), "1\n"));
     expect(kept_file("task") && unlink(kept_file("task")) == 0); /* as release 0.10.0 left it */

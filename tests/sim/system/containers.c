@@ -24,6 +24,7 @@
 #include "runtime/volume/volume.h"
 #include "stacks.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <sys/param.h>
 
@@ -72,7 +73,8 @@ struct box *box_in(const char *netns)
 int container_create(struct runtime *rt, const struct container_spec *spec, struct err *err)
 {
     cleanup_free char *dir = container_data_dir(rt, spec->id);
-    cleanup_free char *path = container_file_path(rt, spec->id, "spec.json");
+    cleanup_free char *fresh = str_printf("%s/containers/.new-%s", rt->data_dir, spec->id);
+    cleanup_free char *path = str_printf("%s/spec.json", fresh);
     struct image image;
     fiber_sleep(world_below(10));
     if (file_exists(dir))
@@ -83,11 +85,15 @@ int container_create(struct runtime *rt, const struct container_spec *spec, stru
     cleanup_of(container_spec) struct container_spec stored = {0};
     record_copy(&container_spec_type, spec, &stored);
     subpath_find_bases(rt, &stored);
-    int rv = file_mkdirs(dir, 0700, err);
+    int rv = file_mkdirs(fresh, 0700, err);
     if (rv == 0)
         rv = container_record_save(path, &stored, image.digest, err);
+    if (rv == 0 && rename(fresh, dir) < 0)
+        rv = err_errno(err, errno, "create container %s", spec->id);
     image_release(&image);
-    return rv;
+    if (rv < 0)
+        file_remove_tree(fresh, NULL);
+    return rv < 0 ? rv : file_sync_parent(dir, err);
 }
 
 static const char *variable(const struct container_spec *spec, const char *name)
@@ -292,7 +298,7 @@ int container_remove(struct runtime *rt, const char *id, struct err *err)
         return err->code;
     if (box_here(id))
         box_here(id)->id[0] = '\0';
-    return file_remove_tree(dir, err);
+    return file_remove_tree(dir, err) < 0 ? err->code : file_sync_parent(dir, err);
 }
 
 /* --- questions -------------------------------------------------------------------------------- */

@@ -128,7 +128,7 @@ char *machine_path(int machine, const char *path);
 /* Power @machine on if it is off, and start its daemon if that does not run. */
 void machine_start(int machine);
 
-/* End its daemon, commands and containers at once. */
+/* End its daemon, commands and containers at once. It may lose what is not synced (disk.h). */
 void machine_cut_power(int machine);
 
 /* Give @machine, which is off, an empty disk. */

@@ -6,6 +6,7 @@
 #include "world.h"
 
 #include "base/fs/file.h"
+#include "disk.h"
 #include "runtime/drbd/drbd.h"
 #include "runtime/drbd/drbd_busy_process.h"
 #include "runtime/drbd/drbd_copy_fs.h"
@@ -101,7 +102,7 @@ int drbd_copy_create(struct runtime *rt, const struct drbd_copy *drbd_copy, int6
     }
     *c = (struct copy){
         .drbd = *drbd_copy, .machine = me->machine, .bytes = bytes, .device.inconsistent = true};
-    return 0;
+    return file_sync_parent(image, err);
 }
 
 int drbd_copy_reserve(struct runtime *rt, const struct drbd_copy *drbd_copy, int64_t bytes,
@@ -140,6 +141,7 @@ int drbd_copy_attach(struct runtime *rt, const struct drbd_copy *drbd_copy, stru
 int drbd_copy_flush(const struct runtime *rt, const struct drbd_copy *drbd_copy, struct err *err)
 {
     (void)rt, (void)drbd_copy;
+    disk_wait();
     return begin_change("flush", err);
 }
 
@@ -410,7 +412,8 @@ int drbd_copy_fs_create(struct runtime *rt, const struct drbd_copy *drbd_copy, s
 {
     cleanup_free char *image = drbd_copy_path(rt, drbd_copy, "image");
     struct copy *c = change_primary(drbd_copy, "make a file system", err);
-    if (!c || file_mkdirs(image, 0755, err) < 0 || empty_directory(image, err) < 0)
+    if (!c || file_mkdirs(image, 0755, err) < 0 || empty_directory(image, err) < 0 ||
+        file_sync_dir(image, err) < 0)
         return err->code;
     c->has_file_system = true;
     c->device.unmountable = false;
@@ -427,12 +430,20 @@ int drbd_copy_fs_stage(struct runtime *rt, const struct drbd_copy *drbd_copy, st
     return fd < 0 ? err_errno(err, errno, "open %s", image) : fd;
 }
 
+/* Unmounting a file system stores all of it. */
+static void store_file_system(const char *path)
+{
+    cleanup_close int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    syncfs(fd);
+}
+
 /* The peer gets the rows meanwhile. */
 int drbd_copy_fs_unstage(struct runtime *rt, const struct drbd_copy *drbd_copy, struct err *err)
 {
-    (void)rt;
+    cleanup_free char *image = drbd_copy_path(rt, drbd_copy, "image");
     if (begin_change("unmount", err) < 0)
         return err->code;
+    store_file_system(image);
     while (drbd_status_get(drbd_copy->minor).frozen)
         fiber_sleep(CALL_MAX_MS);
     return 0;
@@ -463,6 +474,8 @@ int drbd_copy_fs_unmount(struct runtime *rt, const struct drbd_copy *drbd_copy, 
     struct stat st;
     if (begin_change("unmount", err) < 0)
         return err->code;
+    if (drbd_copy_fs_is_mounted(rt, drbd_copy))
+        store_file_system(path);
     struct copy *c = attached_at(drbd_copy->minor);
     if (c && c->mounted && umount2(path, 0) < 0)
         return err_errno(err, errno, "unmount %s", path);

@@ -129,10 +129,11 @@ static void *be_shim(void *arg)
     send_message(e->fd, &(struct shim_message){.kind = SHIM_WELCOME, .version = SHIM_VERSION});
     if (str_equal(e->command, "dump") || str_equal(e->command, "flood"))
         dump(e);
-    if (str_equal(e->command, "load") && receive_until(e, SHIM_CLOSE_INPUT, &input))
-        file_write_fast(e->rows, input.data, input.len - 1, 0644, NULL);
+    const bool fails = str_equal(e->command, "load") &&
+                       receive_until(e, SHIM_CLOSE_INPUT, &input) &&
+                       file_write(e->rows, input.data, input.len - 1, 0644, NULL) == ERR_NOSPACE;
     if (!str_equal(e->command, "stall"))
-        send_message(e->fd, &(struct shim_message){.kind = SHIM_EXITED});
+        send_message(e->fd, &(struct shim_message){.kind = SHIM_EXITED, .code = fails});
     fiber_sleep(1);
     receive_until(e, SHIM_END, &input);
     close(e->fd);

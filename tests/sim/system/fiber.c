@@ -156,6 +156,15 @@ int pthread_create(pthread_t *thread, const pthread_attr_t *attr, void *(*run)(v
     return 0;
 }
 
+/* Two threads that write the same file need different names for their temporary files. */
+pid_t gettid(void)
+{
+    pid_t older = 0;
+    for (const struct fiber *f = current; f != &first; f = f->next)
+        older++;
+    return getpid() + older;
+}
+
 int pthread_detach(pthread_t thread)
 {
     (void)thread;

@@ -15,6 +15,7 @@
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_newer.h"
 
+#include <errno.h>
 #include <glob.h>
 
 enum {
@@ -78,6 +79,8 @@ int image_list(struct runtime *rt, struct image **ret_images, size_t *ret_n, str
     for (size_t i = 0; i < found.gl_pathc; i++) {
         const char *digest = strrchr(found.gl_pathv[i], '/') + 1;
         struct buf name = BUF_INIT;
+        if (strchr(digest, '.')) /* the temporary file of a pull */
+            continue;
         file_read(found.gl_pathv[i], NAME_MAX_BYTES, &name, NULL);
         ARRAY_ADD(*ret_images, *ret_n) = (struct image){
             .name = buf_take(&name), .digest = str_copy(digest), .config_digest = str_copy(digest)};
@@ -160,6 +163,7 @@ int image_helper_run(const struct runtime *rt, const struct image_helper_job *jo
             &(struct tree_item){TREE_DATA, .data = header + TAR_BLOCK, .len = (size_t)size},
             &items);
     }
-    check(fd_write_all(job->input_fd, items.data, items.len) == 0);
+    if (fd_write_all(job->input_fd, items.data, items.len) < 0)
+        return err_errno(err, errno, "write the archive's items");
     return job->on_line(job->arg, (char *[]){(char[]){"items"}, (char[]){"-"}}, 2, &answer, err);
 }

@@ -7,6 +7,7 @@
 #include "base/digest.h"
 #include "base/log.h"
 #include "base/os/mem_lock.h"
+#include "disk.h"
 #include "node/again.h"
 
 #include <dlfcn.h>
@@ -118,11 +119,14 @@ void libc_begin(void)
 /* Heartbeats carry the free space, which on a real disk changes from run to run. */
 int statvfs(const char *path, struct statvfs *fs)
 {
-    *fs = (struct statvfs){.f_bsize = 4096, .f_frsize = 4096};
-    fs->f_blocks = DISK_BLOCKS;
-    fs->f_bfree = fs->f_bavail = me && world->machines[me->machine].disk_full ? 0 : DISK_BLOCKS;
-    if (me && fs->f_bfree > 0)
-        fs->f_bfree = fs->f_bavail -= world->machines[me->machine].hoarded_bytes / fs->f_bsize;
+    *fs = (struct statvfs){.f_bsize = DISK_BLOCK_BYTES, .f_frsize = DISK_BLOCK_BYTES};
+    fs->f_blocks = fs->f_bfree = DISK_BLOCKS;
+    if (me) {
+        const struct machine *m = &world->machines[me->machine];
+        const fsblkcnt_t freed = (fsblkcnt_t)disk_freed_blocks();
+        fs->f_bfree = m->disk_full ? freed : DISK_BLOCKS - m->hoarded_bytes / fs->f_bsize;
+    }
+    fs->f_bavail = fs->f_bfree;
     fs->f_files = fs->f_ffree = fs->f_favail = DISK_BLOCKS;
     return access(path, F_OK);
 }
@@ -135,21 +139,6 @@ int statfs(const char *path, struct statfs *fs)
     if (me && fs->f_type == TMPFS_MAGIC && !str_starts(path, "/run") && !str_starts(path, "/tmp"))
         fs->f_type = EXT4_SUPER_MAGIC;
     return 0;
-}
-
-/* Space that is only set aside needs no memory. */
-int fallocate(int fd, int mode, off_t offset, off_t len)
-{
-    (void)mode;
-    return lseek(fd, 0, SEEK_END) >= offset + len ? 0 : ftruncate(fd, offset + len);
-}
-
-int posix_fallocate64(int fd, off64_t offset, off64_t len)
-{
-    const off_t position = lseek(fd, 0, SEEK_CUR);
-    const int error = fallocate(fd, 0, offset, len) < 0 ? errno : 0;
-    lseek(fd, position, SEEK_SET);
-    return error;
 }
 
 /* Whoever holds the lock needs a turn to release it. */
@@ -175,9 +164,10 @@ static long submit(const struct iocb *request)
     const int fd = (int)request->aio_fildes;
     void *data = (void *)(uintptr_t)request->aio_buf;
     fiber_sleep(1 + world_below(WRITE_MAX_MS));
-    last_written = request->aio_lio_opcode == IOCB_CMD_PWRITEV
-                       ? pwritev(fd, data, (int)request->aio_nbytes, request->aio_offset)
-                       : pwrite(fd, data, request->aio_nbytes, request->aio_offset);
+    const bool has_parts = request->aio_lio_opcode == IOCB_CMD_PWRITEV;
+    const struct iovec whole = {data, request->aio_nbytes};
+    last_written = pwritev2(fd, has_parts ? data : &whole, has_parts ? (int)request->aio_nbytes : 1,
+                            request->aio_offset, request->aio_rw_flags);
     if (last_written < 0)
         last_written = -errno;
     return 1;
@@ -203,6 +193,8 @@ long syscall(long number, ...)
     case SYS_io_getevents:
         *(struct io_event *)a[3] = (struct io_event){.res = last_written};
         return 1;
+    case SYS_pwritev: /* libuv 1.44 bypasses the C library for this */
+        return pwritev((int)a[0], (const struct iovec *)a[1], (int)a[2], a[3]);
     case SYS_io_uring_setup:
         errno = ENOSYS;
         return -1;

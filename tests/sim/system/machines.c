@@ -6,6 +6,7 @@
 #include "coordinator.h"
 
 #include "base/fs/file.h"
+#include "disk.h"
 #include "runtime/common/tree_copy.h"
 
 #include <errno.h>
@@ -53,13 +54,23 @@ static void mount_on(int machine, const char *path, const char *source)
           0);
 }
 
+static void make_disk(int machine)
+{
+    cleanup_free char *root = machine_path(machine, "");
+    make_directory(machine, "");
+    mount_on(machine, "", NULL);
+    disk_on_mount(machine, DISK_ROOT, root);
+    make_directory(machine, DISK_KEPT);
+    make_directory(machine, DISK_BARE);
+    mount_on(machine, DISK_BARE, root);
+}
+
 static void make_root(int machine)
 {
     static const char *const directories[] = {"/etc",    "/dev",   "/run",
                                               "/tmp",    "/srv",   "/root",
                                               "/server", "/.proc", "/proc/sys/kernel/random"};
-    make_directory(machine, "");
-    mount_on(machine, "", NULL);
+    make_disk(machine);
     for (size_t i = 0; i < ARRAY_SIZE(directories); i++)
         make_directory(machine, directories[i]);
     make_directory(machine, DATA_DIR "/volumes");
@@ -69,6 +80,7 @@ static void make_root(int machine)
                      "MemTotal: 8388608 kB\nMemFree: 8000000 kB\nMemAvailable: 8000000 kB\n"
                      "SwapTotal: 0 kB\nSwapFree: 0 kB\n");
     mount_on(machine, "/dev/null", "/dev/null");
+    mount_on(machine, "/tmp", NULL);
     mount_on(machine, "/server", ROOTS "/server");
     mount_on(machine, "/.proc", "/proc");
     cleanup_free char *self = machine_path(machine, "/proc/self");
@@ -148,8 +160,10 @@ static bool mounts_volumes(int machine)
 static void mount_volumes(int machine)
 {
     cleanup_free char *volumes = machine_path(machine, DATA_DIR "/volumes");
-    if (mounts_volumes(machine))
-        mount_on(machine, DATA_DIR "/volumes", volumes);
+    if (!mounts_volumes(machine))
+        return;
+    mount_on(machine, DATA_DIR "/volumes", volumes);
+    disk_on_mount(machine, DISK_VOLUMES, volumes);
 }
 
 static void power_on(int machine)
@@ -195,6 +209,7 @@ void machine_cut_power(int machine)
     programs_on_power_cut(machine);
     mirrors_on_power_cut(machine);
     unmount_all(machine);
+    disk_on_power_cut(machine);
 }
 
 /* --- disks ------------------------------------------------------------------------------------ */

@@ -36,14 +36,16 @@ static void close_image(const struct copy *c)
     *image = 0;
 }
 
+/* It writes only what is new, because each write stores the journal of the disk (disk.h). */
 static void send_rows(const struct copy *from, struct copy *to)
 {
     cleanup_free char *source = rows_of(from), *target = rows_of(to);
-    cleanup_buf struct buf rows = BUF_INIT;
+    cleanup_buf struct buf rows = BUF_INIT, had = BUF_INIT;
     to->has_file_system = from->has_file_system;
     if (to->device.unmountable || file_read(source, ROWS_MAX, &rows, NULL) < 0)
         unlink(target);
-    else
+    else if (file_read(target, ROWS_MAX, &had, NULL) < 0 || had.len != rows.len ||
+             memcmp(had.data, rows.data, rows.len) != 0)
         file_write_fast(target, str_or_empty(rows.data), rows.len, 0644, NULL);
 }
 

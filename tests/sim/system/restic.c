@@ -12,6 +12,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -183,7 +184,14 @@ int restic_restore(const struct restic *r, const struct restic_snapshot *snapsho
     if (reach(r, err) < 0 || check_damage(err) < 0)
         return err->code;
     check(!file_exists(destination));
-    return copy_tree(from, destination, &(struct restic_saved){0}, err);
+    cleanup_free char *part = str_printf("%s.part", destination);
+    if (file_remove_tree(part, err) < 0 ||
+        copy_tree(from, part, &(struct restic_saved){0}, err) < 0)
+        return err->code;
+    cleanup_close int fd = open(part, O_RDONLY | O_CLOEXEC);
+    if (syncfs(fd) < 0 || rename(part, destination) < 0)
+        return err_errno(err, errno, "create %s", destination);
+    return file_sync_parent(destination, err);
 }
 
 int restic_dump(const struct restic *r, const struct restic_snapshot *snapshot, const char *entry,
@@ -193,8 +201,7 @@ int restic_dump(const struct restic *r, const struct restic_snapshot *snapshot, 
     cleanup_buf struct buf content = BUF_INIT;
     if (reach(r, err) < 0 || file_read(from, FILE_MAX, &content, err) < 0)
         return err->code;
-    check(write(fd, content.data, content.len) == (ssize_t)content.len);
-    return 0;
+    return fd_write_all(fd, content.data, content.len) < 0 ? err_errno(err, errno, "write") : 0;
 }
 
 int restic_list(const struct restic *r, const struct restic_snapshot *snapshot, const char *entry,

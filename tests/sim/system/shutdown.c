@@ -3,6 +3,7 @@
 
 #include "base/fs/file.h"
 #include "coordinator.h"
+#include "disk.h"
 #include "runtime/container/container.h"
 #include "runtime/container/lifecycle/host_shutdown.h"
 
@@ -49,6 +50,7 @@ int machine_finish_shutdown(int machine)
     for (const struct box *b = world->boxes; b < world->boxes + world->boxes_n; b++)
         left += *b->id && b->machine == machine && b->status == CONTAINER_RUNNING;
     unlink(path);
+    disk_store_all(machine);
     machine_cut_power(machine);
     return left;
 }

@@ -11,6 +11,7 @@
  *   fiber.c       threads, and every call that waits
  *   heap.c        malloc(), which spoils what is freed
  *   libc.c        clocks, random numbers and asynchronous I/O
+ *   disk_calls.c  the calls that change files, for disks that lose them or are slow or full
  *   bus.c, rpc.c  connections between nodes, and from commands to nodes
  *   containers.c  runtime/container: what needs an OCI runtime
  *   execs.c       commands in containers
@@ -111,6 +112,7 @@ struct machine {
     uint64_t hoarded_bytes; /* all else on its disk is too small to count */
     bool listens, takes_calls, takes_remote_calls;
     int64_t skew_ms;
+    int64_t sync_ms; /* how long its disk takes for a sync (disk.h) */
     int64_t node_id; /* as its daemon has told the bus */
     uint64_t key;    /* a hash of the following */
     unsigned char public_key[128];
@@ -224,6 +226,7 @@ struct world {
     unsigned char latest_pushes;
     bool downloading;          /* every container is sending a response */
     unsigned failing_permille; /* of the calls that create or start something */
+    int64_t lossy_cuts;        /* power cuts that have dropped something */
     struct sim_process processes[PROCESSES];
     struct machine machines[MACHINES];
     struct box boxes[BOXES];

@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Disks that lose what was not synced, or are slow or full (system/disk.h). */
+#include "stage.h"
+
+#include "base/fs/file.h"
+#include "runtime/container/container.h"
+#include "tests/sim/system/disk.h"
+
+#include <signal.h>
+#include <sys/stat.h>
+
+#define VOLUMES DATA_DIR "/volumes/"
+#define ROWS    VOLUMES "app_data/rows"
+
+static int nodes;
+
+/* With a disk for volumes, the syncs of the Raft log do not store their renames. */
+static void begin_with(int n)
+{
+    nodes = n;
+    disk_loses_all = true;
+    for (int machine = N1; machine < nodes; machine++)
+        world->machines[machine].has_volumes_disk = true;
+    form_cluster_of(nodes);
+}
+
+static void cut_all_power(void)
+{
+    for (int machine = N1; machine < nodes; machine++)
+        machine_cut_power(machine);
+    for (int machine = N1; machine < nodes; machine++)
+        machine_start(machine);
+    within(60, wherry(N1, "node ls")->status == 0);
+}
+
+/* The guarantees check the rows of shop.db at each start. Any other @program writes none. */
+static void deploy(const char *program, const char *mount)
+{
+    compose("app",
+            "services: {db: {image: db, environment: {SERVICE: %s}, volumes: ['%s']}}\n"
+            "volumes: {data: {}}",
+            program, mount);
+    succeeds(N1, "deploy -f app/compose.yaml");
+    pass_time(3000);
+}
+
+static int home(void)
+{
+    within(90, serving("shop.db") == 1);
+    return next_running("shop.db", NULL)->machine;
+}
+
+static void put(const char *path, const char *text)
+{
+    expect(file_write(machine_path(N1, path), text, strlen(text), 0644, NULL) == 0);
+}
+
+static bool has(const char *path, const char *text)
+{
+    cleanup_buf struct buf found = BUF_INIT;
+    return file_read(machine_path(N1, path), ROWS_MAX, &found, NULL) == 0 &&
+           str_equal(found.data, text);
+}
+
+static int64_t size_of(const char *path)
+{
+    struct stat st;
+    return stat(machine_path(N1, path), &st) == 0 ? st.st_size : -1;
+}
+
+/* --- power cuts ------------------------------------------------------------------------------- */
+
+STAGED_RUN(disks_keep_an_acknowledged_change)
+{
+    begin_with(3);
+    compose("app", "services: {web: {image: web, environment: {SERVICE: web}}}");
+    succeeds(N1, "deploy -d -f app/compose.yaml");
+    cut_all_power();
+    expect(world->lossy_cuts > 0);
+    within(60, serving("web") == 1);
+}
+
+STAGED_RUN(disks_keep_an_acknowledged_move)
+{
+    begin_with(2);
+    deploy("shop.db", "data:/named");
+    const int to = 1 - home();
+    succeeds(N1, "volume move app_data n%d", to + 1);
+    cut_all_power();
+    expect(home() == to);
+}
+
+STAGED_RUN(disks_keep_the_copy_of_an_acknowledged_drain)
+{
+    begin_with(2);
+    deploy("shop.db", "/anonymous");
+    const int from = home();
+    succeeds(N1, "node drain n%d", from + 1);
+    cut_all_power();
+    expect(home() != from);
+}
+
+static void save_rows(void)
+{
+    begin_with(1);
+    deploy("db", "data:/data");
+    put(ROWS, "saved");
+}
+
+static void cut_around(const char *restore)
+{
+    cut_all_power();
+    within(60, serving("db") == 1);
+    put(ROWS, "newer");
+    succeeds(N1, "%s", restore);
+    cut_all_power();
+    within(60, serving("db") == 1);
+    expect(has(ROWS, "saved"));
+}
+
+STAGED_RUN(disks_keep_an_acknowledged_export_and_import)
+{
+    save_rows();
+    succeeds(N1, "volume backup app_data data.tar");
+    cut_around("volume import --force app_data data.tar");
+}
+
+STAGED_RUN(disks_keep_an_acknowledged_backup_and_restore)
+{
+    save_rows();
+    succeeds(N1, "backup target set /server/backups --key-out key");
+    succeeds(N1, "backup now");
+    cut_around("volume restore app_data --at latest");
+    expect(size_of("/root/key") > 0);
+}
+
+STAGED_RUN(disks_keep_an_acknowledged_restore_of_a_snapshot)
+{
+    save_rows();
+    expect(file_mkdirs(machine_path(N1, VOLUMES ".snapshots/app_data/first"), 0755, NULL) == 0);
+    put(VOLUMES ".snapshots/app_data/first/rows", "saved");
+    cut_around("volume snapshot restore app_data first");
+}
+
+STAGED_RUN(disks_keep_an_acknowledged_backup_of_the_state)
+{
+    begin_with(1);
+    succeeds(N1, "cluster backup save state");
+    cut_all_power();
+    succeeds(N1, "cluster backup inspect state");
+}
+
+STAGED_RUN(disks_keep_the_project_files_of_an_acknowledged_deploy)
+{
+    begin_with(1);
+    const char *token = must_succeed(user_command_run(N1, "token create -q"));
+    compose("site", "services: {web: {image: web, environment: {SERVICE: web},"
+                    " volumes: ['./html:/html']}}");
+    expect(file_mkdirs(machine_path(N1, "/root/site/html"), 0755, NULL) == 0);
+    for (int version = 1; version <= 2; version++) {
+        const char *text = str_printf("version %d", version);
+        put("/root/site/html/page", text);
+        succeeds(N1, "-H 10.0.0.1 --token %s deploy -f site/compose.yaml", token);
+        cut_all_power();
+        within(60, serving("web") == 1);
+        expect(has(VOLUMES "site_dir.html/page", text));
+    }
+}
+
+/* On slow disks, the cuts fall between the syncs of a copy and of its exchange. */
+static void cut_during_moves(const char *mount, const char *move)
+{
+    enum {
+        SYNC_MS = 20,
+        ROUNDS = 8,
+        APART_MS = 5 * SYNC_MS,
+    };
+    begin_with(2);
+    deploy("shop.db", mount);
+    disk_loses_all = false;
+    world->machines[N1].sync_ms = world->machines[N2].sync_ms = SYNC_MS;
+    for (int64_t round = 0; round < ROUNDS; round++) {
+        struct user_command *command = wherry_start(N1, "%s n%d", move, 2 - home());
+        while (command->process && running("shop.db") == 1)
+            pass_time(SYNC_MS);
+        expect(command->process);
+        pass_time(1 + round * APART_MS + world_below(APART_MS));
+        cut_all_power();
+        wherry_await(command);
+        pass_time(15000);
+        within(90, wherry(N1, "status")->status == 0 && serving("shop.db") == 1);
+    }
+    expect(world->lossy_cuts > 0);
+}
+
+STAGED_RUN(disks_keep_a_volume_wherever_a_cut_interrupts_its_move)
+{
+    cut_during_moves("data:/named", "volume move app_data");
+}
+
+STAGED_RUN(disks_keep_an_anonymous_volume_wherever_a_cut_interrupts_its_move)
+{
+    cut_during_moves("/anonymous", "move app.db.1");
+}
+
+/* --- slow and full disks ---------------------------------------------------------------------- */
+
+STAGED_RUN(disks_that_are_slow_delay_changes_and_elections_but_stop_no_task)
+{
+    enum {
+        SYNC_MS = 1500,
+    };
+    begin_with(3);
+    deploy("shop.db", "data:/named");
+    const struct box *box = next_running("shop.db", NULL);
+    const int64_t began_ms = world->now_ms;
+    for (int machine = N1; machine < nodes; machine++)
+        world->machines[machine].sync_ms = SYNC_MS;
+    succeeds(N1, "token create -q");
+    expect(world->now_ms - began_ms >= SYNC_MS);
+    const int leader = leading_machine(N1), other = (leader + 1) % nodes;
+    daemon_signal(leader, SIGKILL);
+    within(90, wherry(other, "token create -q")->status == 0);
+    within(30, lines(wherry(other, "status --json")->output, "disk_slow"));
+    expect(box->status == CONTAINER_RUNNING && box->started_ms < began_ms);
+}
+
+STAGED_RUN(disks_that_are_full_refuse_a_backup_and_keep_the_old_one)
+{
+    begin_with(2);
+    succeeds(N2, "cluster backup save state");
+    const char *save = str_printf("-H 10.0.0.1 --token %s cluster backup save --force state",
+                                  must_succeed(user_command_run(N1, "token create -q")));
+    daemon_signal(N2, SIGKILL); /* it would free some of its reserve */
+    world->machines[N2].disk_full = true;
+    const struct user_command *refused = wherry(N2, "%s", save);
+    expect(refused->status != 0 && lines(refused->output, "No space left"));
+    succeeds(N2, "cluster backup inspect state");
+    world->machines[N2].disk_full = false;
+    succeeds(N2, "%s", save);
+}
+
+STAGED_RUN(disks_that_are_full_let_a_daemon_start_from_its_reserve)
+{
+    begin_with(1);
+    deploy("shop.db", "data:/named");
+    daemon_signal(N1, SIGTERM); /* which frees the open files of the log */
+    within(30, !daemons_are_stopping());
+    world->machines[N1].disk_full = true;
+    machine_start(N1);
+    pass_time(5000);
+    succeeds(N1, "stop app.db");
+    within(30, running("shop.db") == 0);
+    expect(!lines(transcript(), " error raft: "));
+    world->machines[N1].disk_full = false;
+    within(30, wherry(N1, "start app.db")->status == 0);
+    expect(home() == N1);
+}
