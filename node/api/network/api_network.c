@@ -8,6 +8,7 @@
 #include "node/cluster/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/network/dns/records.h"
+#include "node/security/auth/other_stacks.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netsync.h"
 
@@ -177,13 +178,7 @@ static void describe(struct api_call *c, struct network *network, const struct u
 
 static bool sees(struct api_call *c, const struct network *network)
 {
-    struct stack stack;
-    if (network->stack_id == 0 ||
-        store_get(c->daemon->store, TABLE_STACK, network->stack_id, &stack) < 0)
-        return true;
-    bool may = caller_sees(&c->caller, stack.name);
-    record_release(&stack_type, &stack);
-    return may;
+    return !other_stacks_own(c->daemon->store, &c->caller, OWNED_NETWORK, network->name);
 }
 
 void api_network_list(struct api_call *c, const void *request)

@@ -2,6 +2,8 @@
 #include "node/cluster/call/call.h"
 
 #include "base/base.h"
+#include "node/common/daemon.h"
+#include "node/security/auth/other_stacks.h"
 
 #include <stdarg.h>
 
@@ -21,7 +23,10 @@ void api_reply_encoded(struct api_call *c, struct bytes body)
 void api_fail(struct api_call *c, const struct err *err)
 {
     struct reply reply = {0};
-    reply_set_err(&reply, err);
+    struct err shown = *err;
+    if (caller_is_limited(&c->caller) && c->daemon->store)
+        other_stacks_hide(c->daemon->store, &c->caller, &shown);
+    reply_set_err(&reply, &shown);
     c->answer(c, &reply);
     record_release(&reply_type, &reply);
 }

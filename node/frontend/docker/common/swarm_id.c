@@ -3,6 +3,7 @@
 
 #include "node/frontend/docker/common/filters.h"
 #include "node/frontend/docker/common/find_container.h"
+#include "node/security/auth/other_stacks.h"
 
 struct swarm_id swarm_id(struct daemon *d, enum table table, int64_t number)
 {
@@ -82,13 +83,14 @@ bool swarm_get(struct docker_request *q, enum table table, void *ret_row)
         docker_fail(q, &err);
         return false;
     }
-    cleanup_free char *stack =
-        table == TABLE_SERVICE ? str_copy(((struct service *)ret_row)->stack)
-        : table == TABLE_TASK  ? str_copy(((struct task *)ret_row)->stack)
-        : table == TABLE_NETWORK
-            ? swarm_stack_name(q->daemon, ((struct network *)ret_row)->stack_id)
-            : NULL;
-    if (!stack || caller_sees(&q->caller, stack))
+    const char *stack = table == TABLE_SERVICE ? ((struct service *)ret_row)->stack
+                        : table == TABLE_TASK  ? ((struct task *)ret_row)->stack
+                                               : NULL;
+    const bool hidden = table == TABLE_NETWORK
+                            ? other_stacks_own(q->daemon->store, &q->caller, OWNED_NETWORK,
+                                               ((struct network *)ret_row)->name)
+                            : stack && !caller_sees(&q->caller, stack);
+    if (!hidden)
         return true;
     record_release(store_table_type(table), ret_row);
     docker_refuse(q, 404, "%s %.130s not found", store_table_type(table)->name, q->name);

@@ -10,6 +10,7 @@
 #include "node/frontend/docker/common/typed_json.h"
 #include "node/frontend/docker/container/container_mac.h"
 #include "node/frontend/docker/swarm/in_use_check.h"
+#include "node/security/auth/other_stacks.h"
 #include "store/network/network_gateway.h"
 #include "store/network/reserved_address.h"
 
@@ -155,7 +156,7 @@ static void list_one(struct docker_request *q, const struct network *network, co
     json_auto_t *json = docker_network_json(q->daemon, network);
     const bool own = !docker_network_is_builtin(network->name);
     const json_t *f = q->filters;
-    if ((stack && !caller_sees(&q->caller, stack)) ||
+    if (other_stacks_own(q->daemon->store, &q->caller, OWNED_NETWORK, network->name) ||
         !docker_filter(f, "name", DOCKER_PATTERN, network->name) ||
         !docker_filter(f, "id", DOCKER_PATTERN, docker_string(json, "Id")) ||
         !docker_filter(f, "driver", DOCKER_EXACT, docker_string(json, "Driver")) ||
