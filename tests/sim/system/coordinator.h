@@ -32,6 +32,7 @@ struct user_command {
     int64_t dies_ms;
     const struct step *step; /* NULL for those of the coordinator */
     bool is_child;           /* of a daemon */
+    bool is_replayed;        /* on real machines */
     bool in_use;
 };
 

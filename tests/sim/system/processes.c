@@ -28,6 +28,26 @@ static int64_t restart_ms[MACHINES]; /* 0: its daemon does not start by itself *
 static bool signalled[MACHINES];
 static int64_t lives;
 
+/* The commands that are not wherry's. */
+static const struct pseudo_command {
+    const char *prefix;
+    int (*main)(int argc, char **argv);
+    bool is_replayed;
+} pseudo_commands[] = {
+    {"docker ", docker_main, true},
+    {"wrong-calls ", wrong_calls_main, true},
+    {"browser ", browser_main, false},
+    {"tenant-calls ", tenant_calls_main, false},
+};
+
+static const struct pseudo_command *pseudo_command_of(const char *arguments)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(pseudo_commands); i++)
+        if (str_starts(arguments, pseudo_commands[i].prefix))
+            return &pseudo_commands[i];
+    return NULL;
+}
+
 /* --- processes -------------------------------------------------------------------------------- */
 
 static void on_exit_called(int status, void *arg)
@@ -66,11 +86,8 @@ static _Noreturn void be_process(struct sim_process *p, const char *directory, c
     turn_take(&me->turn, 0);
     on_exit(on_exit_called, NULL);
     libc_begin();
-    if (str_equal(words[1], "docker"))
-        process_exit(docker_main(n - 1, words + 1));
-    if (str_equal(words[1], "wrong-calls"))
-        process_exit(wrong_calls_main(n - 1, words + 1));
-    process_exit(wherry_main(n, words));
+    const struct pseudo_command *pseudo = pseudo_command_of(arguments);
+    process_exit(pseudo ? pseudo->main(n - 1, words + 1) : wherry_main(n, words));
 }
 
 static void spawn(struct sim_process *p, int machine, const char *directory, const char *output,
@@ -101,7 +118,7 @@ static void replay_end(const struct user_command *c, int status)
     const size_t len = strspn(c->output, "abcdefghijklmnopqrstuvwxyz0123456789-");
     const bool is_word = len >= ID_MIN && str_equal(c->output + len, "\n");
     const int place = (int)(c->process - world->processes);
-    if (c->is_child)
+    if (!c->is_replayed)
         return;
     if (status == 128 + SIGKILL)
         replay("kill_command %d", place);
@@ -201,9 +218,9 @@ static void give_turn(struct sim_process *first)
 
 void daemon_start(int machine)
 {
-    cleanup_free char *arguments =
-        str_printf("node --name n%d --address 10.0.0.%d --no-discovery --http off %s", machine + 1,
-                   machine + 1, str_or_empty(world->machines[machine].options));
+    cleanup_free char *arguments = str_printf(
+        "node --name n%d --address 10.0.0.%d --no-discovery --http unix:" HTTP_SOCKET " %s",
+        machine + 1, machine + 1, str_or_empty(world->machines[machine].options));
     signalled[machine] = false;
     restart_ms[machine] = 0;
     if (world->processes[machine].pid)
@@ -280,7 +297,7 @@ static void describe(struct user_command *c, int machine, const char *arguments)
 {
     const char *token = strstr(arguments, "wherry1-");
     snprintf(c->line, sizeof(c->line), "n%d$ %s%.*s%s%s", machine + 1,
-             str_starts(arguments, "docker ") ? "" : "wherry ",
+             pseudo_command_of(arguments) ? "" : "wherry ",
              token ? (int)(token - arguments) : (int)strlen(arguments), arguments,
              token ? "$TOKEN" : "", token ? token + strcspn(token, " ") : "");
 }
@@ -298,7 +315,9 @@ struct user_command *user_command_start(int machine, const char *directory, cons
     cleanup_free char *output = output_path(c->process);
     command_of[c->process - world->processes] = c;
     outcome->commands++;
-    if (!c->is_child)
+    const struct pseudo_command *pseudo = pseudo_command_of(arguments);
+    c->is_replayed = pseudo ? pseudo->is_replayed : !c->is_child;
+    if (c->is_replayed)
         replay("begin_command %d %d %s '%s'", (int)(c->process - world->processes), machine + 1,
                directory, arguments);
     spawn(c->process, machine, directory, output, arguments);

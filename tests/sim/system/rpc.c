@@ -19,6 +19,7 @@ struct server {
 struct server_call {
     struct sim_process *caller;
     int64_t life;
+    int64_t number; /* of the message, which its answer repeats */
     bool local;
 };
 
@@ -28,7 +29,8 @@ static int inbox_users;
 
 static void on_call(const struct message *m)
 {
-    const struct server_call handle = {&world->processes[m->from], m->life, m->number != 0};
+    const struct server_call handle = {&world->processes[m->from], m->life, m->number,
+                                       m->number % 2 != 0};
     cleanup_of(call) struct call call = {0};
     struct err err;
     check(record_decode(&call_type, m->data, m->len, false, &call, &err) == 0);
@@ -97,7 +99,7 @@ void server_stop(struct server *server, void (*on_stopped)(void *arg), void *arg
 static void answer(struct server_call *handle, enum message_kind kind, const struct buf *data)
 {
     if (handle->caller->pid && handle->caller->life == handle->life)
-        process_post(handle->caller, message_new(kind, 0, data->data, data->len));
+        process_post(handle->caller, message_new(kind, handle->number, data->data, data->len));
     free(handle);
 }
 
@@ -153,19 +155,28 @@ static int check_listens(int machine, bool local, struct err *err)
     return err_set(err, ERR_UNAVAILABLE, "no daemon listens on n%d", machine + 1);
 }
 
+/* The answer to a call that has timed out may arrive during a later one. */
+static bool has_answer(int64_t number)
+{
+    while (me->inbox.first && me->inbox.first->number != number)
+        message_free(queue_take(&me->inbox));
+    return me->inbox.first;
+}
+
 static int exchange(int machine, bool local, const struct call *call, int64_t deadline_ms,
                     struct buf *ret_reply, struct err *err)
 {
+    static int64_t calls;
+    const int64_t number = 2 * ++calls + local;
     cleanup_buf struct buf data = BUF_INIT;
     fiber_sleep(1);
     if (check_listens(machine, local, err) < 0)
         return err->code;
     struct sim_process *daemon = &world->processes[machine];
     const int64_t life = daemon->life, until_ms = deadline_ms - BOOTED_MS;
-    queue_clear(&me->inbox); /* answers that came too late */
     record_encode(&call_type, call, &data);
-    process_post(daemon, message_new(MESSAGE_CALL, local, data.data, data.len));
-    while (!me->inbox.first && daemon->pid && daemon->life == life && world->now_ms < until_ms)
+    process_post(daemon, message_new(MESSAGE_CALL, number, data.data, data.len));
+    while (!has_answer(number) && daemon->pid && daemon->life == life && world->now_ms < until_ms)
         fiber_await(until_ms);
     struct message *m = queue_take(&me->inbox);
     const bool answered = m && m->kind == MESSAGE_REPLY;

@@ -61,7 +61,7 @@ enum message_kind {
     MESSAGE_UNKNOWN,   /* A node that is not a peer calls. @number: its id; the data: its key */
     MESSAGE_JOIN,      /* @number: the length of the public key that the data begins with */
     MESSAGE_WELCOME,
-    MESSAGE_CALL, /* @number: true over the node's socket */
+    MESSAGE_CALL, /* @number: new for each call, and odd over the node's socket */
     MESSAGE_REPLY,
     MESSAGE_HANG_UP,
 };
@@ -350,5 +350,19 @@ int docker_main(int argc, char **argv);
 
 /* The main() of a client that calls the API with wrong arguments (wrong_calls.c). */
 int wrong_calls_main(int argc, char **argv);
+
+#define HTTP_SOCKET RUN_DIR "/http.sock"
+
+/* The main() of a client that makes the web UI's calls, on HTTP_SOCKET (browser.c). */
+int browser_main(int argc, char **argv);
+
+enum {
+    EXIT_TENANT_READS = 20,   /* something of another stack */
+    EXIT_TENANT_CHANGES = 21, /* another stack, or the cluster */
+};
+
+/* The main() of a client that calls every API method with the tenant's token and the names of other
+ * stacks. It exits with 0 or with one of those statuses (tenant_calls.c). */
+int tenant_calls_main(int argc, char **argv);
 
 #endif

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A limited token calls every API method with the names of other stacks. */
+#include "stage.h"
+
+#include "node/api/api.h"
+
+enum {
+    JUDGED_MIN = 280,
+    SUCCEEDING_METHODS_MIN = 78,
+};
+
+static const char *create_tenant_token(const char *stacks)
+{
+    return must_succeed(user_command_run(
+        N1, "token create -q --role deployer --domain tenant.test --stack %s", stacks));
+}
+
+/* It has one object of each kind. */
+static void deploy_rich_stack(const char *stack, int release)
+{
+    compose(stack,
+            "{services: {db: {image: 'db:%d', environment: {SERVICE: %s},"
+            "   volumes: ['db:/data', '/anonymous'], secrets: [password], configs: [settings],"
+            "   x-wherry: {egress: ['api.%s.test:443'],"
+            "     ingress: {host: app.%s.test, port: 80, certificate: cluster}},"
+            "   healthcheck: {test: [CMD, ready], interval: 3s}},"
+            "  job: {image: job, deploy: {mode: replicated-job}, x-wherry: {schedule: '@yearly'}}},"
+            " volumes: {db: {}}, configs: {settings: {content: of %s}},"
+            " secrets: {password: {x-wherry: {generate: 16}}}}",
+            release, stack, stack, stack, stack);
+    succeeds(N1, "deploy -f %s/compose.yaml", stack);
+}
+
+static void form_shared_cluster(void)
+{
+    form_cluster_of(2);
+    deploy_rich_stack("shop", 1);
+    deploy_rich_stack("shop", 2);
+    deploy_rich_stack("tenant", 1);
+    git_push("wiki", NULL,
+             "services: {web: {image: web, environment: {SERVICE: wiki}, ports: ['8000:80']}}\n");
+    succeeds(N1, "git add wiki https://git.test/wiki");
+    succeeds(N1, "secret key --stack shop");
+    succeeds(N1, "quota set shop tasks=9");
+    succeeds(N1, "backup target set /server/backups --key-out /server/key --schedule off");
+    succeeds(N1, "backup now");
+    within(30, serving("wiki") == 1);
+}
+
+static void expect_no_violation(const char *token)
+{
+    for (int machine = N1; machine <= N2; machine++) {
+        const char *judged = succeeds(machine, "tenant-calls %s %d", token, (int)world_below(1000));
+        expect(strtol(judged, NULL, 10) >= JUDGED_MIN);
+    }
+}
+
+STAGED_RUN(tenant_calls_neither_read_nor_change_other_stacks)
+{
+    form_shared_cluster();
+    const char *token = create_tenant_token("tenant");
+    pass_time(30000);
+    const char *events = succeeds(N1, "cluster events -n 1 --json");
+    expect_no_violation(token);
+    expect(str_equal(events, succeeds(N1, "cluster events -n 1 --json")));
+}
+
+STAGED_RUN(tenant_calls_do_not_see_what_a_removed_stack_has_left)
+{
+    form_shared_cluster();
+    compose("guest", "{services: {web: {image: web, networks: [n]}},"
+                     " networks: {n: {name: shop_default, external: true}}}");
+    succeeds(N1, "deploy -f guest/compose.yaml");
+    succeeds(N1, "rm shop");
+    expect(lines(succeeds(N1, "network ls"), "^shop_default"));
+    expect_no_violation(create_tenant_token("tenant"));
+}
+
+STAGED_RUN(tenant_calls_notice_a_token_that_has_more_rights)
+{
+    form_shared_cluster();
+    const char *found = exits(EXIT_TENANT_READS, N1, "tenant-calls %s 1",
+                              create_tenant_token("tenant --stack shop --stack wiki"));
+    expect(lines(found, "^task.list reveals shop") && lines(found, "^stack.remove accepts"));
+}
+
+STAGED_RUN(tenant_calls_succeed_for_an_admin)
+{
+    size_t n;
+    const struct verb *verbs = api_verbs(&n);
+    int open = 0, succeeding = 0;
+    form_shared_cluster();
+    const char *results = succeeds(N1, "tenant-calls admin 1");
+    for (size_t i = 0; i < n; i++) {
+        if (!(verbs[i].flags & VERB_SCOPED))
+            continue;
+        if (!lines(results, "^%s ", verbs[i].name))
+            stage_fail("%s needs a row in tenant_requests.c", verbs[i].name);
+        open++;
+        succeeding += lines(results, "^%s succeeds", verbs[i].name) > 0;
+    }
+    fprintf(stderr, "%d of %d methods succeed\n", succeeding, open);
+    expect(succeeding >= SUCCEEDING_METHODS_MIN);
+}
+
+static const char *refusal_of(const char *token, const char *keys, const char *top)
+{
+    compose("blog", "{services: {web: {image: web, %s}}, %s}", keys, top);
+    return exits(err_exit_status(ERR_EXISTS), N1,
+                 "deploy -f blog/compose.yaml -H 10.0.0.1 --token %s", token);
+}
+
+STAGED_RUN(tenant_conflicts_name_only_the_stacks_of_the_token)
+{
+    static const char *const conflicts[][2] = {
+        {"ports: ['8000:80']", ""},
+        {"x-wherry: {ingress: 'http://www.test:80'}", ""},
+        {"", "networks: {default: {ipam: {config: [{subnet: 172.28.1.0/24}]}}}"},
+    };
+    form_cluster_of(1);
+    compose("shop", "{services: {web: {image: web, ports: ['8000:80'], environment: {PORT: 80},"
+                    " x-wherry: {ingress: 'http://www.test:80'}}},"
+                    " networks: {default: {ipam: {config: [{subnet: 172.28.0.0/16}]}}}}");
+    succeeds(N1, "deploy -d -f shop/compose.yaml");
+    const char *one =
+        must_succeed(user_command_run(N1, "token create -q --role deployer --stack blog"));
+    const char *both = must_succeed(
+        user_command_run(N1, "token create -q --role deployer --stack blog --stack shop"));
+    for (size_t i = 0; i < ARRAY_SIZE(conflicts); i++) {
+        expect(lines(refusal_of(both, conflicts[i][0], conflicts[i][1]), "shop"));
+        expect(!lines(refusal_of(one, conflicts[i][0], conflicts[i][1]), "shop"));
+    }
+}
