@@ -193,8 +193,21 @@ home 'api\.' 'runtime/cri/common/message.h'
 home 'ldns/' 'node/'
 home 'seccomp.h' 'runtime/bundle/seccomp_bpf.c'
 home 'uv' 'cluster/|node/|runtime/cri/'
-while IFS= read -r hit; do
-    echo "$hit: only agent.c sets the phase of a task: write a gate (node/task/gates/gate.h)"
-    bad=1
-done < <(grep -rnE 'phase = .*AGENT_' node --include='*.c' | grep -v '^node/task/agent/agent\.c:')
+# The agent of a task is private, and knows its features only as gates (node/task/gates/gate.h).
+forbid() { # forbid WHY REGEX ALLOWED-FILES-REGEX PATH...
+    while IFS= read -r hit; do
+        echo "$hit: $1"
+        bad=1
+    done < <(grep -rHnE "$2" "${@:4}" --include='*.c' --include='*.h' | grep -vE "^($3):")
+}
+agent=node/task/agent
+forbid 'struct agent is private: read its agent_view.h' '#include .*agent_private\.h' \
+    "$agent/\w+\.c|tests/unit/node/task/agent_test\.c" node tests
+forbid 'only its owner and its health checks hold an agent: use agent_view.h' '#include .*/agent\.h|struct agent\b' \
+    'node/task/((agent|health|standalone)/\w+\.[ch]|reconcile\.c)' node
+forbid "an agent's view is read-only" '(^|[^t ]|[^t] ) *struct agent_view \*' '' node
+forbid 'only agent_phase_enter() sets the phase' 'view\.phase = ' "$agent/agent_phase\.c" $agent
+forbid 'only agent.c changes the phase: write a gate' 'agent_phase_enter' "$agent/agent(\.c|_phase\.c|_private\.h)" $agent
+forbid "this belongs in a gate, or in the owner's policy" \
+    '[Ss]leep|SLEEP|\b(live|LIVE)(\b|_)|docker.run|solo|SOLO|standalone|[a-z]_gate(_|\.h)' '' $agent/agent.c
 exit $bad

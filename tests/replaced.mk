@@ -16,6 +16,6 @@ SEPARATE += $(addprefix base/,time/clock.c digest.c log.c os/process_wait.c) \
   $(addprefix node/network/dns/,dns.c dns_egress.c dns_forward.c resolvers.c) \
   $(addprefix node/cluster/member/,heartbeat.c leader_placement.c members.c propose.c space.c) \
   $(addprefix node/cluster/peers/,addresses.c exchange.c forward.c portcheck.c read.c) \
-  $(addprefix node/task/,agent/agent_jobs.c container_poll.c gates/gates.c health/health.c gates/lease.c network/netpaths.c \
+  $(addprefix node/task/,agent/agent_jobs.c agent/agent_phase.c container_poll.c gates/gates.c health/health.c gates/lease.c network/netpaths.c \
     network/netstate.c network/netsync.c health/port_check.c quota/quota_keeper.c reconcile.c report.c storage/slot_data_gate.c \
     agent/task_drain.c health/task_sockets.c)

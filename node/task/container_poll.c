@@ -4,29 +4,18 @@
 #include "base/base.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
-#include "node/task/daemon_state_for_tasks.h"
-#include "node/task/health/inherited_ports.h"
 #include "node/task/health/port_check.h"
-#include "node/task/health/track_listening_ports.h"
-
-struct look {
-    struct agent *agent;
-    char id[sizeof(((struct agent *)0)->id)];
-    struct container_state state;
-    struct port_check *ports;     /* NULL: none is due */
-    struct task_sockets *sockets; /* likewise */
-    struct err err;
-};
+#include "node/task/health/task_sockets.h"
 
 /* One job. */
 struct round {
     struct runtime *runtime;
-    struct look *list;
+    struct container_look *list;
     size_t n;
 };
 
 struct container_poll {
+    struct daemon *daemon;
     struct controller *controller;
     struct round *waiting; /* for container_poll_run(); NULL: none does */
     bool gathering;
@@ -39,6 +28,7 @@ static const struct controller_ops ops = {
 struct container_poll *container_poll_new(struct daemon *d)
 {
     struct container_poll *looks = mem_alloc(1, sizeof(*looks));
+    looks->daemon = d;
     looks->controller = controller_new(d, &ops, looks);
     return looks;
 }
@@ -47,7 +37,7 @@ static void work(void *arg)
 {
     struct round *round = arg;
     for (size_t i = 0; i < round->n; i++) {
-        struct look *look = &round->list[i];
+        struct container_look *look = &round->list[i];
         int rv = container_state(round->runtime, look->id, &look->state, &look->err);
         /* What a killed shim left behind must not run on unseen. */
         if (rv == 0 && look->state.status == CONTAINER_SHIM_LOST)
@@ -59,25 +49,11 @@ static void work(void *arg)
     }
 }
 
-static void answer(struct look *look)
-{
-    struct agent *a = steal(&look->agent);
-    a->busy = false;
-    if (a->daemon->stopping)
-        return;
-    if (look->ports && look->err.code == 0 && look->state.status == CONTAINER_RUNNING)
-        listening_on_checked(a, look->ports);
-    if (look->sockets && look->err.code == 0 && look->state.status == CONTAINER_RUNNING)
-        inherited_ports_on_read(a, look->sockets);
-    agent_on_looked(a, &look->err, &look->state);
-    agent_step(a);
-}
-
 static void done(void *arg)
 {
     struct round *round = arg;
     for (size_t i = 0; i < round->n; i++)
-        answer(&round->list[i]);
+        round->list[i].done(&round->list[i]);
     for (size_t i = 0; i < round->n; i++) {
         port_check_free(round->list[i].ports);
         task_sockets_free(round->list[i].sockets);
@@ -100,20 +76,14 @@ void container_poll_run(struct container_poll *looks)
     controller_job(looks->controller, POOL_POLLS, work, done, round);
 }
 
-void agent_run_look(struct agent *a)
+void container_poll_add(struct container_poll *looks, const struct container_look *look)
 {
-    struct container_poll *looks = a->daemon->task->looks;
-    check(!a->busy && looks);
-    a->busy = true;
     if (!looks->waiting) {
         looks->waiting = mem_alloc(1, sizeof(struct round));
-        *looks->waiting = (struct round){.runtime = a->daemon->runtime};
+        *looks->waiting = (struct round){.runtime = looks->daemon->runtime};
     }
     struct round *round = looks->waiting;
-    struct look *look = &ARRAY_ADD(round->list, round->n);
-    *look = (struct look){
-        .agent = a, .ports = listening_check_new(a), .sockets = inherited_ports_question(a)};
-    memcpy(look->id, a->id, sizeof(look->id));
+    ARRAY_ADD(round->list, round->n) = *look;
     if (!looks->gathering)
         container_poll_run(looks);
 }

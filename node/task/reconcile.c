@@ -7,6 +7,7 @@
 #include "node/cluster/member/heartbeat.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
+#include "node/task/agent/agent.h"
 #include "node/task/container_poll.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/device_watch.h"
@@ -18,6 +19,7 @@
 #include "node/task/sleep/sleep.h"
 #include "node/task/standalone/standalone.h"
 #include "node/task/storage/kept_files.h"
+#include "node/task/storage/slot_mounts.h"
 #include "node/task/storage/slot_move.h"
 #include "node/task/storage/watch_layers.h"
 #include "node/task/storage/watch_project_files.h"
@@ -27,8 +29,7 @@
 #include "runtime/volume/project_files_copy.h"
 
 enum {
-    ALONE_MS = 4000,       /* without a leader for so long after the start, act alone */
-    HALT_QUIET_MS = 15000, /* as long as the change that follows a halt may take */
+    ALONE_MS = 4000, /* without a leader for so long after the start, act alone */
 };
 
 /* A container that was found at the start. */
@@ -175,17 +176,32 @@ static void remove_strays(struct reconcile *r)
 
 /* --- the loop -------------------------------------------------------------------------------- */
 
-static struct agent *find_agent(struct reconcile *r, int64_t task_id)
+static struct agent *agent_of(struct reconcile *r, int64_t task_id)
 {
-    for (struct agent *a = r->agents; a; a = a->next)
-        if (a->task_id == task_id)
-            return a;
-    return NULL;
+    struct agent *a = agent_list_find(r->agents, task_id);
+    check(a);
+    return a;
 }
 
-struct agent *reconcile_find(struct reconcile *r, int64_t task_id)
+const struct agent_view *reconcile_find(struct reconcile *r, int64_t task_id)
 {
-    return find_agent(r, task_id);
+    const struct agent *a = agent_list_find(r->agents, task_id);
+    return a ? agent_view_of(a) : NULL;
+}
+
+void reconcile_step(struct reconcile *r, int64_t task_id)
+{
+    agent_step(agent_of(r, task_id));
+}
+
+void reconcile_notify(struct reconcile *r, int64_t task_id, const struct gate *gate)
+{
+    agent_on_notified(agent_of(r, task_id), gate);
+}
+
+void reconcile_note(struct reconcile *r, int64_t task_id, int reason, const char *text)
+{
+    agent_on_noticed(agent_of(r, task_id), reason, text);
 }
 
 static void add_agent(struct reconcile *r, const struct task *task)
@@ -195,19 +211,26 @@ static void add_agent(struct reconcile *r, const struct task *task)
         log_warn("node", "task %lld has no spec", (long long)task->id);
         return;
     }
-    struct agent *a = agent_new(r->daemon, task, &spec);
+    struct agent *a = agent_new(r->daemon, cluster_owner_of(&spec), NULL, task, &spec);
     record_release(&spec_type, &spec);
-    a->next = r->agents;
-    r->agents = a;
-    struct found *f = take_found(r, a->id);
+    agent_list_add(&r->agents, a);
+    struct found *f = take_found(r, agent_view_of(a)->id);
     if (f) {
         agent_adopt(a, &f->state);
-        watch_files_on_start(a);
+        watch_files_on_start(agent_view_of(a));
         free(f->id);
         f->id = NULL;
     } else {
         agent_adopt(a, NULL);
     }
+}
+
+static bool has_task(const struct task *tasks, size_t n, int64_t id)
+{
+    for (size_t i = 0; i < n; i++)
+        if (tasks[i].id == id)
+            return true;
+    return false;
 }
 
 static void read_tasks(struct reconcile *r)
@@ -219,17 +242,15 @@ static void read_tasks(struct reconcile *r)
     /* Once we are no member, none of our copy's tasks is ours any more. */
     if (!d->removed)
         store_list(d->store, TABLE_TASK, BY_NODE_ID, d->id, &tasks, &n);
-    for (struct agent *a = r->agents; a; a = a->next)
-        a->row_gone = true;
     for (size_t i = 0; i < n; i++) {
-        struct agent *a = find_agent(r, tasks[i].id);
+        struct agent *a = agent_list_find(r->agents, tasks[i].id);
         if (a)
             agent_set_task(a, &tasks[i]);
         else
             add_agent(r, &tasks[i]);
     }
-    for (struct agent *a = r->agents; a; a = a->next)
-        if (a->row_gone)
+    for (struct agent *a = r->agents; a; a = agent_list_next(a))
+        if (!has_task(tasks, n, agent_view_of(a)->task_id))
             agent_set_task(a, NULL);
     record_free_list(&task_type, tasks, n);
     watch_mounts_wake(r->daemon);
@@ -237,19 +258,6 @@ static void read_tasks(struct reconcile *r)
     if (!r->has_read) {
         r->has_read = true;
         netsync_request(d->task->netsync);
-    }
-}
-
-static void drop_gone(struct reconcile *r)
-{
-    for (struct agent **link = &r->agents; *link;) {
-        struct agent *a = *link;
-        if (a->row_gone && a->phase == AGENT_GONE && !a->busy && !a->checking) {
-            *link = a->next;
-            agent_free(a);
-        } else {
-            link = &a->next;
-        }
     }
 }
 
@@ -292,11 +300,11 @@ static void step(void *self)
     if (r->dirty)
         read_tasks(r);
     container_poll_gather(r->daemon->task->looks);
-    for (struct agent *a = r->agents; a; a = a->next)
-        if (woken || !sleep_is_resting(a) || (a->phase == AGENT_RUN && now >= a->poll_ms))
+    for (struct agent *a = r->agents; a; a = agent_list_next(a))
+        if (woken || !agent_is_dormant(a, now))
             agent_step(a);
     container_poll_run(r->daemon->task->looks);
-    drop_gone(r);
+    agent_list_prune(&r->agents);
     if (r->found_n > 0 && (daemon_is_synced(r->daemon) || r->daemon->removed))
         remove_strays(r);
     reconcile_arm(r);
@@ -310,41 +318,37 @@ void reconcile_read(struct reconcile *r)
 
 void reconcile_halt(struct reconcile *r, int64_t task_id, bool removing)
 {
-    struct agent *a = find_agent(r, task_id);
+    const struct agent_view *a = reconcile_find(r, task_id);
     if (!a || spec_is_standalone(&a->spec)) /* it would lose its files */
         return;
     if (!a->halted)
         log_info("node", "stopping %s on request while the disk is full", a->id);
-    a->halted = true;
-    a->removing = removing;
-    a->quiet_ms = clock_boot_ms() + HALT_QUIET_MS;
-    agent_cancel_fetch(a);
+    agent_on_halted(agent_of(r, task_id), removing);
     reconcile_wake(r);
 }
 
 bool reconcile_replace(struct reconcile *r, const char *id)
 {
-    struct agent *a = r->agents;
+    const struct agent_view *a = reconcile_agents(r);
     while (a && !str_equal(a->id, id))
         a = a->next;
     if (!a || spec_is_standalone(&a->spec) || mode_is_job(a->spec.mode) ||
         task_is_terminal(a->state))
         return false;
     log_info("node", "replacing %s on request", a->id);
-    a->halted = true;
+    agent_on_dismissed(agent_of(r, a->task_id));
     /* The scheduler would end them only when their network is gone. */
-    for (struct agent *sharer = r->agents; sharer; sharer = sharer->next)
+    for (const struct agent_view *sharer = reconcile_agents(r); sharer; sharer = sharer->next)
         if (sharer->task.network_task == a->task_id && agent_is_running(sharer) &&
             !spec_is_standalone(&sharer->spec))
-            sharer->halted = true;
-    agent_cancel_fetch(a);
+            agent_on_dismissed(agent_of(r, sharer->task_id));
     reconcile_wake(r);
     return true;
 }
 
 bool reconcile_has_single(const struct reconcile *r)
 {
-    for (const struct agent *a = r->agents; a; a = a->next)
+    for (const struct agent_view *a = reconcile_agents(r); a; a = a->next)
         if (a->spec.single && a->phase < AGENT_REMOVE && a->phase != AGENT_DONE)
             return true;
     return false;
@@ -354,24 +358,19 @@ void reconcile_on_lease(struct reconcile *r)
 {
     if (controller_is_stopped(r->controller) || !r->discovered)
         return;
-    for (struct agent *a = r->agents; a; a = a->next)
-        if (a->spec.single)
-            lease_gate_on_lease(a);
+    for (struct agent *a = r->agents; a; a = agent_list_next(a))
+        if (lease_gate_on_lease(agent_view_of(a)))
+            agent_step(a);
 }
 
 void reconcile_arm(struct reconcile *r)
 {
     int64_t now = clock_boot_ms();
-    int64_t due = looks_next_ms(now);
     if (r->woken)
         return;
     if (!r->agents && r->found_n == 0)
         return; /* only a change can bring work */
-    for (const struct agent *a = r->agents; a; a = a->next) {
-        int64_t at = agent_due_ms(a);
-        if (at != 0 && at < due)
-            due = at;
-    }
+    const int64_t due = agent_list_due_ms(r->agents, looks_next_ms(now));
     uv_update_time(&r->daemon->loop); /* or it fires too early, and then once more */
     controller_rest(r->controller);
     controller_wake_in(r->controller, due > now ? due - now : 1);
@@ -383,9 +382,9 @@ static void on_exit_seen(uv_fs_event_t *event, const char *filename, int events,
     (void)events;
     if (status < 0 || !filename || controller_is_stopped(r->controller))
         return;
-    for (struct agent *a = r->agents; a; a = a->next)
-        if (strcmp(a->id, filename) == 0 && a->known) {
-            sleep_on_touched(a);
+    for (struct agent *a = r->agents; a; a = agent_list_next(a))
+        if (strcmp(agent_view_of(a)->id, filename) == 0) {
+            sleep_on_touched(agent_view_of(a));
             agent_look(a);
         }
 }
@@ -424,7 +423,7 @@ static void release(void *self)
     struct reconcile *r = self;
     while (r->agents) {
         struct agent *a = r->agents;
-        r->agents = a->next;
+        r->agents = agent_list_next(a);
         agent_free(a);
     }
     for (size_t i = 0; i < r->found_n; i++)
@@ -466,8 +465,8 @@ void reconcile_start(struct daemon *d)
 
 void reconcile_on_network(struct reconcile *r, const char *id, int64_t generation, bool connected)
 {
-    for (struct agent *a = r->agents; a; a = a->next)
-        if (strcmp(a->id, id) == 0)
+    for (struct agent *a = r->agents; a; a = agent_list_next(a))
+        if (strcmp(agent_view_of(a)->id, id) == 0)
             agent_on_network(a, generation, connected);
 }
 
@@ -481,7 +480,7 @@ int64_t reconcile_age_ms(const struct reconcile *r)
     return clock_boot_ms() - r->acting_ms;
 }
 
-const struct agent *reconcile_agents(const struct reconcile *r)
+const struct agent_view *reconcile_agents(const struct reconcile *r)
 {
-    return r->agents;
+    return r->agents ? agent_view_of(r->agents) : NULL;
 }

@@ -12,7 +12,7 @@
 #ifndef WHERRY_NODE_TASK_RECONCILE_H
 #define WHERRY_NODE_TASK_RECONCILE_H
 
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 
 struct reconcile;
 
@@ -56,9 +56,19 @@ bool reconcile_has_read(const struct reconcile *r);
 int64_t reconcile_age_ms(const struct reconcile *r);
 
 /* All agents, in no order. Borrowed. */
-const struct agent *reconcile_agents(const struct reconcile *r);
+const struct agent_view *reconcile_agents(const struct reconcile *r);
 
 /* The agent of task @task_id; NULL if there is none. */
-struct agent *reconcile_find(struct reconcile *r, int64_t task_id);
+const struct agent_view *reconcile_find(struct reconcile *r, int64_t task_id);
+
+/* Let the agent of the task @task_id, which must have one, take a step now. A gate calls this after
+ * an event of its own, and never from one of its callbacks. */
+void reconcile_step(struct reconcile *r, int64_t task_id);
+
+/* Have that agent call @gate with ON_NOTIFY now, because the gate has a ruling for it. */
+void reconcile_notify(struct reconcile *r, int64_t task_id, const struct gate *gate);
+
+/* Give that agent, whose task runs, @text as its status message. "" takes the message back. */
+void reconcile_note(struct reconcile *r, int64_t task_id, int reason, const char *text);
 
 #endif

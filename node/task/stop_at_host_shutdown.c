@@ -39,7 +39,7 @@ struct stragglers {
     int64_t longest_ms;
 };
 
-static void count_straggler(struct stragglers *left, const struct agent *a)
+static void count_straggler(struct stragglers *left, const struct agent_view *a)
 {
     if (!a || !agent_may_run(a))
         return;
@@ -55,12 +55,12 @@ static struct stragglers wake_agents(const struct task_parts *parts)
     struct stragglers left = {.n = !parts->standalone->loaded};
     controller_wake(parts->standalone->controller);
     for (const struct standalone_item *it = parts->standalone->items; it; it = it->next)
-        count_straggler(&left, it->agent);
+        count_straggler(&left, it->view);
     if (!parts->reconcile)
         return left;
     reconcile_wake(parts->reconcile);
     left.n += !reconcile_has_read(parts->reconcile);
-    for (const struct agent *a = reconcile_agents(parts->reconcile); a; a = a->next)
+    for (const struct agent_view *a = reconcile_agents(parts->reconcile); a; a = a->next)
         count_straggler(&left, a);
     return left;
 }
@@ -133,39 +133,46 @@ bool shutdown_is_under_way(const struct daemon *d)
 
 /* --- the gate --------------------------------------------------------------------------------- */
 
+struct shutdown_gate {
+    const struct agent_view *noted; /* the task, once the writing of its note has begun */
+};
+
 /* The note comes before pre_stop, which may make the program exit. */
-static bool owes_note(const struct agent *a)
+static bool owes_note(const struct agent_view *a, const struct shutdown_gate *gate)
 {
-    return a->stop.reason == REASON_NODE_SHUTTING_DOWN && !a->shutdown_noted;
+    return a->stop.reason == REASON_NODE_SHUTTING_DOWN && !gate->noted;
 }
 
 static void write_note(void *arg)
 {
-    const struct agent *a = arg;
+    const struct shutdown_gate *gate = arg;
+    const struct agent_view *a = gate->noted;
     struct err err;
     if (container_note_shutdown(a->daemon->runtime, a->id, &err) < 0)
         log_warn("node", "stop %s: %s", a->id, err.msg);
 }
 
-static void on_note_written(void *arg)
+static struct ruling on_note_written(const struct agent_view *a, void *state, void *arg)
 {
-    struct agent *a = arg;
-    a->busy = false;
-    agent_step(a);
+    (void)a, (void)state, (void)arg;
+    return RULING_GO;
 }
 
-static void note_shutdown(struct agent *a)
+static struct ruling note_shutdown(const struct agent_view *a, void *state)
 {
-    if (!owes_note(a))
-        return;
-    a->busy = a->shutdown_noted = true;
-    daemon_job(a->daemon, POOL_GENERAL, write_note, on_note_written, a);
+    struct shutdown_gate *gate = state;
+    if (!owes_note(a, gate))
+        return RULING_GO;
+    gate->noted = a;
+    return (struct ruling){.job = {POOL_GENERAL, write_note, on_note_written, gate}};
 }
 
-static struct ruling check_shutdown(const struct agent *a, enum gate_stage stage)
+static struct ruling check_shutdown(const struct agent_view *a, const void *state,
+                                    enum gate_stage stage)
 {
+    const struct shutdown_gate *gate = state;
     if (stage == STAGE_STOP)
-        return owes_note(a) ? RULING_WAIT : RULING_GO;
+        return owes_note(a, gate) ? RULING_WAIT : RULING_GO;
     if (!shutdown_is_under_way(a->daemon) || stage == STAGE_WANTED || stage == STAGE_REMOVE)
         return RULING_GO;
     struct ruling ruling = ruling_of(stage == STAGE_RUN ? GATE_SUSPEND : GATE_WAIT,
@@ -174,4 +181,8 @@ static struct ruling check_shutdown(const struct agent *a, enum gate_stage stage
     return ruling;
 }
 
-const struct gate shutdown_gate = {.ask = check_shutdown, .step = note_shutdown};
+const struct gate shutdown_gate = {
+    .state_bytes = sizeof(struct shutdown_gate),
+    .ask = check_shutdown,
+    .on[ON_STEP] = note_shutdown,
+};

@@ -9,6 +9,7 @@
 #include "node/common/job_pools.h"
 #include "node/frontend/session/container_work.h"
 #include "node/task/daemon_state_for_tasks.h"
+#include "node/task/gates/docker_run_gate.h"
 #include "node/task/health/health_log.h"
 #include "node/task/reconcile.h"
 #include "node/task/secret_mask.h"
@@ -148,15 +149,15 @@ static void work_list(void *arg)
 
 static void add_details(struct daemon *d, const char *id, struct container_details *details)
 {
-    const struct agent *a = d->task->reconcile && *id == 't'
-                                ? reconcile_find(d->task->reconcile, strtoll(id + 1, NULL, 10))
-                                : NULL;
+    const struct agent_view *a = d->task->reconcile && *id == 't'
+                                     ? reconcile_find(d->task->reconcile, strtoll(id + 1, NULL, 10))
+                                     : NULL;
     if (!a)
         return;
-    record_copy(&health_spec_type, &a->check, &details->check);
-    health_log_read(a->health_log, &details->results, &details->results_n);
-    details->failures = a->check_failures;
-    details->first_run = a->first_run;
+    record_copy(&health_spec_type, &a->health->check, &details->check);
+    health_log_read(a->health->log, &details->results, &details->results_n);
+    details->failures = a->health->failures;
+    details->first_run = docker_run_gate_first_run(a);
 }
 
 void api_container_list(struct api_call *c, const void *request)

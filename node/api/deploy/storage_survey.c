@@ -89,7 +89,8 @@ static void list_layers(struct question *q)
 {
     const struct reconcile *reconcile = q->daemon->task->reconcile;
     const char *stack = q->request.layers_of;
-    for (const struct agent *a = reconcile ? reconcile_agents(reconcile) : NULL; a; a = a->next)
+    for (const struct agent_view *a = reconcile ? reconcile_agents(reconcile) : NULL; a;
+         a = a->next)
         if (watch_layers_includes(a) && (str_equal(stack, "*") || str_equal(stack, a->task.stack)))
             LIST_ADD(q->reply.layers) = (struct task_layer){.task_id = a->task_id};
 }

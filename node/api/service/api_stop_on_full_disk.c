@@ -26,7 +26,7 @@ static bool is_meant(const struct api_call *c, const struct halt_request *r, con
 }
 
 /* Removing a container can fail for lack of space, but it has stopped writing anyway. */
-static bool has_ended(const struct agent *a)
+static bool has_ended(const struct agent_view *a)
 {
     return a->phase == AGENT_GONE || (a->phase == AGENT_REMOVE && a->due_ms != 0);
 }
@@ -35,7 +35,7 @@ static void halt_tasks(struct api_call *c, const struct halt_request *r, struct 
 {
     struct reconcile *reconcile = c->daemon->task->reconcile;
     reply->done = reconcile_has_read(reconcile);
-    for (const struct agent *a = reconcile_agents(reconcile); a; a = a->next) {
+    for (const struct agent_view *a = reconcile_agents(reconcile); a; a = a->next) {
         if (!(a->halted || space_is_short(c->daemon)) || !is_meant(c, r, &a->task) ||
             spec_is_standalone(&a->spec))
             continue;

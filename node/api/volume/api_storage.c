@@ -14,7 +14,7 @@
 #include "node/common/daemon.h"
 #include "node/common/data_loss_check_input.h"
 #include "node/common/job_pools.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "node/task/storage/task_data_loss_check.h"
@@ -213,7 +213,7 @@ static bool waits_for(struct daemon *d, const struct task *task, const char *key
 /* A task that an older release started can wait for storage that has no record. */
 static bool waits_here(struct daemon *d, const char *key)
 {
-    for (const struct agent *a = d->waiters ? reconcile_agents(d->task->reconcile) : NULL; a;
+    for (const struct agent_view *a = d->waiters ? reconcile_agents(d->task->reconcile) : NULL; a;
          a = a->next)
         if (agent_waits_for_storage(a) && mounts_key(d, &a->spec, key))
             return true;

@@ -18,7 +18,7 @@
 #include "node/backup/offsite/find_task_for_dump.h"
 #include "node/backup/offsite/run_claimed_jobs.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/health/port_check.h"
 #include "node/task/secret_mask.h"
 #include "runtime/database/clone_container.h"
@@ -248,7 +248,7 @@ static void read_drill(const struct claim *claim, struct database_drill *drill)
     struct store *store = claim->daemon->store;
     const struct offsite_item *item = &claim->jobs->item;
     const char *name = offsite_drill_volume(item->kind, item->item);
-    const struct agent *a = item_tasks_find_dumper(claim->daemon, item, true);
+    const struct agent_view *a = item_tasks_find_dumper(claim->daemon, item, true);
     cleanup_of(volume) struct volume volume = {0};
     offsite_job_find(store, claim->target.name, OFFSITE_VOLUME, name, &drill->backup);
     drill->snapshot.id = str_copy(drill->backup.good.snapshot);

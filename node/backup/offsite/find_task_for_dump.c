@@ -8,13 +8,13 @@
 #include "node/task/sleep/sleep.h"
 #include "node/task/storage/stop_tasks_using_volume.h"
 
-static bool is_dump_task(const struct agent *a, const struct offsite_item *item)
+static bool is_dump_task(const struct agent_view *a, const struct offsite_item *item)
 {
     cleanup_free char *service = str_printf("%s.%s", a->task.stack, a->task.service);
     return str_equal(service, item->dump_service) && volume_hold_applies(a, item->storage, true);
 }
 
-static bool is_resting(const struct agent *a)
+static bool is_resting(const struct agent_view *a)
 {
     bool never_again = a->phase == AGENT_DONE || a->phase == AGENT_GONE;
     return never_again || (!agent_may_run(a) && a->ready && a->task.desired == DESIRED_RUN &&
@@ -25,18 +25,18 @@ bool item_tasks_are_idle(const struct daemon *d, const struct offsite_item *item
 {
     if (!*str_or_empty(item->dump_service) || !reconcile_has_read(d->task->reconcile))
         return false;
-    for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next)
+    for (const struct agent_view *a = reconcile_agents(d->task->reconcile); a; a = a->next)
         if (is_dump_task(a, item) && !is_resting(a))
             return false;
     return true;
 }
 
-const struct agent *item_tasks_find_dumper(const struct daemon *d, const struct offsite_item *item,
-                                           bool any)
+const struct agent_view *item_tasks_find_dumper(const struct daemon *d,
+                                                const struct offsite_item *item, bool any)
 {
-    for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next)
+    for (const struct agent_view *a = reconcile_agents(d->task->reconcile); a; a = a->next)
         if ((a->phase == AGENT_RUN || sleep_is_stopped(a)) && a->step == 0 &&
-            a->task.desired == DESIRED_RUN && (any || a->health != HEALTH_STARTING) &&
+            a->task.desired == DESIRED_RUN && (any || a->health->status != HEALTH_STARTING) &&
             is_dump_task(a, item))
             return a;
     return NULL;

@@ -147,7 +147,7 @@ static void take_result(struct claim *claim, struct saving *s, const struct err 
 
 static void find_sleepers(const struct daemon *d, const struct offsite_item *item, struct saving *s)
 {
-    for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next)
+    for (const struct agent_view *a = reconcile_agents(d->task->reconcile); a; a = a->next)
         if (sleep_is_resting(a) && !sleep_is_stopped(a) &&
             volume_hold_applies(a, item->storage, true))
             LIST_ADD(s->sleepers) = str_copy(a->id);
@@ -191,7 +191,8 @@ static int64_t dump_limit(struct store *store, const char *stack)
 }
 
 /* The command is the service's newest, since adding it need not replace the tasks. */
-static int prepare_dump(struct daemon *d, struct capture *c, const struct agent *a, struct err *err)
+static int prepare_dump(struct daemon *d, struct capture *c, const struct agent_view *a,
+                        struct err *err)
 {
     const char *name = c->job->item.dump_service;
     cleanup_of(service) struct service service = {0};
@@ -219,7 +220,7 @@ static bool dump(struct claim *claim, struct saving *s)
         if (claim->service_wait_ms == 0)
             claim->service_wait_ms = s->waiting_ms;
         bool overdue = clock_boot_ms() - s->waiting_ms >= TASK_WAIT_MS;
-        const struct agent *a = item_tasks_find_dumper(claim->daemon, &c->job->item, overdue);
+        const struct agent_view *a = item_tasks_find_dumper(claim->daemon, &c->job->item, overdue);
         c->job->step = a ? "dumping" : "waiting for a running task";
         if (!a && !overdue && !item_tasks_are_idle(claim->daemon, &c->job->item))
             return false;

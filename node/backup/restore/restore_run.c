@@ -353,9 +353,9 @@ static bool may_exchange(struct daemon *d, const struct offsite_restore *row)
 
 /* The task on this node that has started on the emptied directory. One that has just begun to
  * start again counts too, or a crash loop would never be noticed. */
-static const struct agent *find_loader(struct daemon *d, const struct offsite_restore *row)
+static const struct agent_view *find_loader(struct daemon *d, const struct offsite_restore *row)
 {
-    for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next) {
+    for (const struct agent_view *a = reconcile_agents(d->task->reconcile); a; a = a->next) {
         const struct task *t = &a->task;
         cleanup_free char *title = str_printf("%s.%s", t->stack, t->service);
         const bool is_starting = a->phase == AGENT_START && a->run > 0;
@@ -368,18 +368,19 @@ static const struct agent *find_loader(struct daemon *d, const struct offsite_re
     return NULL;
 }
 
-static enum dump_load_task condition_of(const struct agent *a)
+static enum dump_load_task condition_of(const struct agent_view *a)
 {
-    if (!a || a->phase != AGENT_RUN || a->state != TASK_RUNNING || a->health == HEALTH_STARTING)
+    if (!a || a->phase != AGENT_RUN || a->state != TASK_RUNNING ||
+        a->health->status == HEALTH_STARTING)
         return LOADER_STARTING;
-    if (a->health == HEALTH_NONE)
+    if (a->health->status == HEALTH_NONE)
         return LOADER_RUNNING;
-    return a->health == HEALTH_HEALTHY ? LOADER_HEALTHY : LOADER_UNHEALTHY;
+    return a->health->status == HEALTH_HEALTHY ? LOADER_HEALTHY : LOADER_UNHEALTHY;
 }
 
 static void start_load(struct restore_run *run, const struct offsite_restore *row)
 {
-    const struct agent *a = find_loader(run->daemon, row);
+    const struct agent_view *a = find_loader(run->daemon, row);
     if (!a)
         return;
     struct restore_input *in = prepare(run, row);

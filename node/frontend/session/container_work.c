@@ -8,7 +8,7 @@
 #include "node/common/job_pools.h"
 #include "node/common/waiters.h"
 #include "node/frontend/session/daemon_state_for_sessions.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "node/task/secret_mask.h"
@@ -83,9 +83,9 @@ static void on_done(void *arg)
 /* A standalone container has no secrets. Those of any other without an agent are not known. */
 static struct secret_mask *mask_of(struct daemon *d, const char *id)
 {
-    const struct agent *a = d->task->reconcile && *id == 't'
-                                ? reconcile_find(d->task->reconcile, strtoll(id + 1, NULL, 10))
-                                : NULL;
+    const struct agent_view *a = d->task->reconcile && *id == 't'
+                                     ? reconcile_find(d->task->reconcile, strtoll(id + 1, NULL, 10))
+                                     : NULL;
     return secret_mask_new(d, a ? &a->spec : standalone_is_id(id) ? &(struct spec){0} : NULL);
 }
 

@@ -21,7 +21,7 @@
 #include "node/network/ingress/traffic_log.h"
 #include "node/security/auth/rights.h"
 #include "node/storage/usage/enforce_disk_quotas.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netsync.h"
 #include "node/task/reconcile.h"
@@ -471,13 +471,13 @@ static void put_containers(struct measuring *m)
 /* The tasks here that run. */
 static void list_containers(struct measuring *m)
 {
-    const struct agent *agents =
+    const struct agent_view *agents =
         m->daemon->task->reconcile ? reconcile_agents(m->daemon->task->reconcile) : NULL;
     size_t n = 0;
-    for (const struct agent *a = agents; a; a = a->next)
+    for (const struct agent_view *a = agents; a; a = a->next)
         n++;
     m->containers = mem_alloc(n, sizeof(*m->containers));
-    for (const struct agent *a = agents; a; a = a->next) {
+    for (const struct agent_view *a = agents; a; a = a->next) {
         struct measured *c = &m->containers[m->n];
         if ((!agent_is_running(a) || (a->ending && a->phase == AGENT_STOP)) && !sleep_is_hidden(a))
             continue;

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "node/common/job_pools.h"
 #include "node/network/dns/dns_refusals.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/agent/shared_network.h"
 #include "node/task/agent/task_to_container_spec.h"
 #include "node/task/daemon_state_for_tasks.h"
@@ -60,13 +60,13 @@ static char *question_of(const ldns_pkt *packet)
     return name_of(ldns_rr_owner(ldns_rr_list_rr(ldns_pkt_question(packet), 0)));
 }
 
-static const struct agent *find_agent(const struct dns_asker *asker)
+static const struct agent_view *find_agent(const struct dns_asker *asker)
 {
     const struct reconcile *reconcile = asker->dns->daemon->task->reconcile;
     char address[INET_ADDRSTRLEN];
     inet_ntop(AF_INET, &asker->from.sin_addr, address, sizeof(address));
-    const struct agent *agents = reconcile ? reconcile_agents(reconcile) : NULL;
-    for (const struct agent *a = agents; a; a = a->next)
+    const struct agent_view *agents = reconcile ? reconcile_agents(reconcile) : NULL;
+    for (const struct agent_view *a = agents; a; a = a->next)
         for (size_t i = 0; i < a->task.addresses_n; i++)
             if (str_equal(a->task.addresses[i].address, address) && shared_network_is_up(agents, a))
                 return a;
@@ -78,7 +78,7 @@ static const struct agent *find_agent(const struct dns_asker *asker)
 static enum egress_layer judge(struct dns_asker *asker, const char *name)
 {
     cleanup_egress_rules struct egress_rules rules = {0};
-    const struct agent *a = find_agent(asker);
+    const struct agent_view *a = find_agent(asker);
     if (a)
         egress_rules_init_task(&rules, asker->dns->daemon->store, &a->task, &a->spec);
     if (!a || !egress_rules_restrict(&rules))

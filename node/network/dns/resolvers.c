@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "runtime/net/network.h"
@@ -26,7 +26,7 @@ static bool add(const char *address, struct sockaddr_storage *out)
             uv_ip6_addr(address, PORT_DNS, (struct sockaddr_in6 *)out) == 0);
 }
 
-static bool has_address(const struct agent *a, const char *address)
+static bool has_address(const struct agent_view *a, const char *address)
 {
     for (size_t i = 0; i < a->task.addresses_n; i++)
         if (str_equal(a->task.addresses[i].address, address))
@@ -34,13 +34,13 @@ static bool has_address(const struct agent *a, const char *address)
     return false;
 }
 
-size_t resolvers_of_agents(const struct agent *agents, struct in_addr asker,
+size_t resolvers_of_agents(const struct agent_view *agents, struct in_addr asker,
                            struct sockaddr_storage *out, size_t max)
 {
     char address[INET_ADDRSTRLEN];
     size_t n = 0;
     inet_ntop(AF_INET, &asker, address, sizeof(address));
-    for (const struct agent *a = agents; a; a = a->next) {
+    for (const struct agent_view *a = agents; a; a = a->next) {
         const struct container_options *o = &a->spec.options;
         if (o->dns_n == 0 || !has_address(a, address))
             continue;
@@ -102,7 +102,8 @@ void resolvers_search_for(const struct daemon *d, struct in_addr asker, struct s
     char address[INET_ADDRSTRLEN];
     ret->n = 0;
     inet_ntop(AF_INET, &asker, address, sizeof(address));
-    for (const struct agent *a = d->task->reconcile ? reconcile_agents(d->task->reconcile) : NULL;
+    for (const struct agent_view *a = d->task->reconcile ? reconcile_agents(d->task->reconcile)
+                                                         : NULL;
          a; a = a->next)
         if (a->spec.options.dns_search_n > 0 && has_address(a, address))
             return;

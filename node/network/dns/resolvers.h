@@ -12,7 +12,7 @@
 #include <netinet/in.h>
 #include <stddef.h>
 
-struct agent;
+struct agent_view;
 struct daemon;
 
 enum {
@@ -39,7 +39,7 @@ void resolvers_search_for(const struct daemon *d, struct in_addr asker, struct s
 void resolvers_search_of_text(char *text, struct search_list *ret);
 
 /* The servers that the service of the agent with address @asker names; 0: none. */
-size_t resolvers_of_agents(const struct agent *agents, struct in_addr asker,
+size_t resolvers_of_agents(const struct agent_view *agents, struct in_addr asker,
                            struct sockaddr_storage *out, size_t max);
 
 /* The servers of the resolv.conf in @text, which is changed. */

@@ -386,7 +386,7 @@ static const struct surveyed_task *find_neighbor_task(const struct surveyor *s,
 
 static void add_container_paths(struct surveyor *s, const struct surveyed_task *t)
 {
-    const struct agent *a = reconcile_agents(s->daemon->task->reconcile);
+    const struct agent_view *a = reconcile_agents(s->daemon->task->reconcile);
     if (!t->is_here || !t->is_plain)
         return;
     while (a && a->task_id != t->task->id)

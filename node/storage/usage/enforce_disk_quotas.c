@@ -19,7 +19,7 @@
 #include <sys/statvfs.h>
 #include <uv.h>
 
-struct agent;
+struct agent_view;
 
 enum {
     IDLE_FACTOR = 20,  /* the pause after a scan that is not urgent, in its durations */
@@ -347,7 +347,7 @@ static struct ruling over_quota(const struct disk_stack *s, enum verdict verdict
     return ruling;
 }
 
-static struct disk_writer *find_writer(const struct disk_watch *w, const struct agent *a)
+static struct disk_writer *find_writer(const struct disk_watch *w, const struct agent_view *a)
 {
     for (size_t i = 0; i < w->writers_n; i++)
         if (w->writers[i].task_id == a->task_id && w->writers[i].started_ms == a->started_ms)
@@ -358,7 +358,8 @@ static struct disk_writer *find_writer(const struct disk_watch *w, const struct 
 static void forget_ended_writers(struct disk_watch *w)
 {
     for (size_t i = w->writers_n; i-- > 0;) {
-        const struct agent *a = reconcile_find(w->daemon->task->reconcile, w->writers[i].task_id);
+        const struct agent_view *a =
+            reconcile_find(w->daemon->task->reconcile, w->writers[i].task_id);
         if (!a || !agent_is_running(a) || a->started_ms != w->writers[i].started_ms)
             w->writers[i] = w->writers[--w->writers_n];
     }
@@ -366,7 +367,7 @@ static void forget_ended_writers(struct disk_watch *w)
 
 /* It gets its stop signal first. Its grace period is its owner's choice, so it is killed if it goes
  * on writing. Returns true for the first step. */
-static bool stop_task(struct disk_stack *s, struct agent *a)
+static bool stop_task(struct disk_stack *s, const struct agent_view *a)
 {
     struct disk_watch *w = s->watch;
     if (sleep_is_resting(a) || !agent_is_running(a)) /* another task writes to its volume */
@@ -393,7 +394,7 @@ static void disk_gate_stop_writers(struct disk_stack *s, struct disk_scan *scan)
     forget_ended_writers(s->watch);
     disk_growth_update(&s->growth, scan, &s->room, on_writer, &stopping);
     for (size_t i = 0; i < stopping.tasks_n; i++) {
-        struct agent *a = reconcile_find(reconcile, stopping.tasks[i]);
+        const struct agent_view *a = reconcile_find(reconcile, stopping.tasks[i]);
         stopped |= a && stop_task(s, a);
     }
     free(stopping.tasks);
@@ -403,7 +404,7 @@ static void disk_gate_stop_writers(struct disk_stack *s, struct disk_scan *scan)
 
 /* A new task may start, so that somebody can delete files in it. But each one can write a little
  * before it is stopped, so their number is limited, and a schedule does not use it up. */
-static bool must_wait(struct disk_stack *s, const struct agent *a)
+static bool must_wait(struct disk_stack *s, const struct agent_view *a)
 {
     int64_t stops = disk_stack_use(s)->stops;
     return s->room.level == DISK_OVER &&
@@ -420,7 +421,7 @@ static bool is_joining(const struct disk_stack *s)
 }
 
 /* The stack of @a if it has a disk quota, or else NULL. */
-static struct disk_stack *limited_stack(const struct agent *a)
+static struct disk_stack *limited_stack(const struct agent_view *a)
 {
     struct disk_watch *w = a->daemon->task->disks;
     disk_stacks_read(w);
@@ -428,7 +429,7 @@ static struct disk_stack *limited_stack(const struct agent *a)
     return s && s->project ? s : NULL;
 }
 
-static bool is_admitted(const struct disk_stack *s, const struct agent *a)
+static bool is_admitted(const struct disk_stack *s, const struct agent_view *a)
 {
     for (size_t i = 0; i < s->admitted_n; i++)
         if (s->admitted[i] == a->task_id)
@@ -436,8 +437,10 @@ static bool is_admitted(const struct disk_stack *s, const struct agent *a)
     return false;
 }
 
-static struct ruling check_disk_quota(const struct agent *a, enum gate_stage stage)
+static struct ruling check_disk_quota(const struct agent_view *a, const void *state,
+                                      enum gate_stage stage)
 {
+    (void)state;
     const struct disk_watch *w = a->daemon->task->disks;
     const struct disk_writer *writer = stage == STAGE_RUN ? find_writer(w, a) : NULL;
     if (writer)
@@ -449,32 +452,39 @@ static struct ruling check_disk_quota(const struct agent *a, enum gate_stage sta
                                                                            : RULING_GO;
 }
 
-static void on_disk_quota_wait(struct agent *a)
+static struct ruling on_disk_quota_wait(const struct agent_view *a, void *state)
 {
+    (void)state;
     struct disk_stack *s = limited_stack(a);
     if (must_wait(s, a)) {
         sleep_give_up(a);
-        return;
+        return RULING_GO;
     }
     disk_watch_wake(s->watch);
     if (is_joining(s)) /* its end wakes the agents */
-        return;
+        return RULING_GO;
     take_id(s->waiting, &s->waiting_n, a->task_id);
     LIST_ADD(s->waiting) = a->task_id;
+    return RULING_GO;
 }
 
-static void on_disk_quota_start(struct agent *a)
+static struct ruling on_disk_quota_start(const struct agent_view *a, void *state)
 {
+    (void)state;
     struct disk_stack *s = limited_stack(a);
     if (!s)
-        return;
+        return RULING_GO;
     take_id(s->admitted, &s->admitted_n, a->task_id);
     disk_watch_wake(s->watch);
+    return RULING_GO;
 }
 
 /* node/task/gates/disk_quota_gate.c asks this. */
 static const struct gate disk_quota_gate = {
-    .ask = check_disk_quota, .on_wait = on_disk_quota_wait, .on_start = on_disk_quota_start};
+    .ask = check_disk_quota,
+    .on[ON_WAIT] = on_disk_quota_wait,
+    .on[ON_START] = on_disk_quota_start,
+};
 
 /* --- when to scan ----------------------------------------------------------------------------- */
 
@@ -545,14 +555,14 @@ static void done_scan(void *arg)
     disk_scan_free(scan);
 }
 
-static bool is_running(const struct agent *a)
+static bool is_running(const struct agent_view *a)
 {
     return agent_may_run(a) && a->phase != AGENT_CREATE;
 }
 
 static void list_tasks(struct disk_stack *s, struct disk_scan *scan)
 {
-    for (const struct agent *a = reconcile_agents(s->watch->daemon->task->reconcile); a;
+    for (const struct agent_view *a = reconcile_agents(s->watch->daemon->task->reconcile); a;
          a = a->next) {
         if (!str_equal(a->task.stack, s->name))
             continue;
@@ -755,8 +765,8 @@ static bool read_shapes(struct disk_watch *w)
         struct disk_stack *s = w->stacks[i];
         uint64_t shape = s->volumes_n;
         s->has_tasks = false;
-        for (const struct agent *a = reconcile_agents(w->daemon->task->reconcile); a && s->project;
-             a = a->next)
+        for (const struct agent_view *a = reconcile_agents(w->daemon->task->reconcile);
+             a && s->project; a = a->next)
             if (a->phase != AGENT_GONE && str_equal(a->task.stack, s->name)) {
                 shape +=
                     ((uint64_t)a->task_id * 0x9e3779b97f4a7c15U >> 8) * (uint64_t)(1 + 2 * a->run);

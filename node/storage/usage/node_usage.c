@@ -18,7 +18,7 @@ enum {
 };
 
 struct measured {
-    char id[sizeof(((struct agent *)0)->id)];
+    char id[AGENT_ID_BYTES];
     char *stack;
     char *netns; /* NULL: it has no network of its own */
     int64_t created_ms;
@@ -183,7 +183,7 @@ void node_usage_read(struct daemon *d, const char *stack, node_usage_cb cb, void
 {
     struct measuring *m = mem_alloc(1, sizeof(*m));
     *m = (struct measuring){.daemon = d, .stack = str_copy(stack), .cb = cb, .arg = arg};
-    for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next) {
+    for (const struct agent_view *a = reconcile_agents(d->task->reconcile); a; a = a->next) {
         if (a->phase == AGENT_GONE || (*stack && !str_equal(a->task.stack, stack)))
             continue;
         bool own_network = !a->task.network_task && !a->spec.options.network_host;

@@ -10,22 +10,22 @@
 #include "node/common/daemon.h"
 #include "node/common/task_templates.h"
 #include "node/task/agent/agent_init_containers.h"
+#include "node/task/agent/agent_private.h"
 #include "node/task/agent/exit_reason.h"
 #include "node/task/agent/hooks.h"
 #include "node/task/agent/task_drain.h"
 #include "node/task/container_poll.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/docker_socket.h"
+#include "node/task/health/inherited_ports.h"
 #include "node/task/health/track_listening_ports.h"
 #include "node/task/network/netsync.h"
 #include "node/task/quota/quota_keeper.h"
-#include "node/task/reconcile.h"
 #include "node/task/report.h"
-#include "node/task/sleep/sleep.h"
 #include "node/task/storage/project_file_mounts.h"
 #include "runtime/container/lifecycle/update.h"
+#include "runtime/net/netns.h"
 #include "store/level.h"
-#include "store/spec/docker_run.h"
 #include "store/task/run_once.h"
 #include "store/task/task_kept_stopped.h"
 #include "store/task/task_serving.h"
@@ -38,7 +38,8 @@ enum {
     DELAY_DEFAULT_MS = 1000,
     DELAY_MAX_MS = 60000,
     STORAGE_AGAIN_MS = 2000,
-    GRACE_DEFAULT_MS = 10000,
+    GRACE_SAID_MS = 10000,   /* a longer wait for an exit is reported */
+    HALT_QUIET_MS = 15000,   /* as long as the change that follows a halt may take */
     DRAIN_ASK_NODES = -1,    /* of drain_ms(): task_drain.h decides */
     WITHDRAW_WAIT_MS = 2000, /* there may be no leader to record it */
     STOP_POLL_MS = 100,
@@ -49,117 +50,70 @@ enum {
 
 static void report(struct agent *a);
 
-struct agent *agent_new(struct daemon *d, const struct task *task, const struct spec *spec)
+struct agent *agent_new(struct daemon *d, const struct agent_owner *owner, const char *id,
+                        const struct task *task, const struct spec *spec)
 {
     struct agent *a = mem_alloc(1, sizeof(*a));
-    a->daemon = d;
-    a->owner = &cluster_owner;
-    a->task_id = task->id;
-    snprintf(a->id, sizeof(a->id), "t%lld", (long long)task->id);
-    a->netns = str_printf("%s/netns/t%lld", d->run_dir,
-                          (long long)(task->network_task ? task->network_task : task->id));
-    record_copy(&task_type, task, &a->task);
-    record_copy(&spec_type, spec, &a->spec);
-    task_templates_expand(d->store, task, &a->spec);
-    a->phase = AGENT_FETCH;
-    a->state = task->state;
-    a->health = task->health;
-    a->run = task->run;
-    a->sequence = task->sequence;
-    a->exit_code = task->exit_code;
+    a->view.daemon = d;
+    a->owner = owner;
+    a->view.task_id = task->id;
+    if (id)
+        str_fill(a->view.id, sizeof(a->view.id), id);
+    else
+        snprintf(a->view.id, sizeof(a->view.id), "t%lld", (long long)task->id);
+    a->view.netns = str_printf("%s/netns/t%lld", d->run_dir,
+                               (long long)(task->network_task ? task->network_task : task->id));
+    record_copy(&task_type, task, &a->view.task);
+    record_copy(&spec_type, spec, &a->view.spec);
+    task_templates_expand(d->store, task, &a->view.spec);
+    a->view.state = task->state;
+    a->view.run = task->run;
+    a->view.sequence = task->sequence;
+    a->view.exit_code = task->exit_code;
     a->state_ms = task->state_ms;
-    a->ready = a->said_ready =
-        (spec_is_standalone(spec) || task->desired == DESIRED_RUN) && task->ready;
+    a->view.ready = a->said_ready =
+        (owner->policy->rests_between_runs || task->desired == DESIRED_RUN) && task->ready;
     a->said_run = task->run;
     a->said_health = task->health;
-    a->ports = a->said_ports = task->ports;
-    a->listening = *str_or_empty(task->listening) ? str_copy(task->listening) : NULL;
-    a->reason = (unsigned short)legacy_task_reason(task->reason, task->message);
-    str_fill(a->message, sizeof(a->message), str_or_empty(task->message));
+    a->view.said_ports = task->ports;
+    a->view.reason = (unsigned short)legacy_task_reason(task->reason, task->message);
+    str_fill(a->view.message, sizeof(a->view.message), str_or_empty(task->message));
     agent_problem_init(&a->problem, task, clock_boot_ms());
+    health_init(&a->health, a, &a->problem);
+    a->view.problem = &a->problem;
+    a->view.health = &a->health.view;
+    agent_gates_init(a);
     return a;
 }
 
 void agent_free(struct agent *a)
 {
-    check(!a->busy && !a->checking);
-    record_release(&task_type, &a->task);
-    record_release(&spec_type, &a->spec);
-    record_release(&health_spec_type, &a->check);
+    check(!a->view.busy);
+    agent_gates_release(a);
+    health_release(&a->health);
+    record_release(&task_type, &a->view.task);
+    record_release(&spec_type, &a->view.spec);
     agent_problem_release(&a->problem);
     hooks_release(a);
-    sleep_release(a);
-    slot_gate_reset(a);
     task_drain_release(a);
-    free(a->live.error);
-    free(a->health_log);
-    free(a->listening);
-    free(a->netns);
+    free(a->view.netns);
     free(a);
 }
 
-static const struct agent *find_agent(const struct agent *a, int64_t task_id)
+const struct agent_view *agent_view_of(const struct agent *a)
 {
-    const struct agent *other = task_id ? reconcile_agents(a->daemon->task->reconcile) : NULL;
-    while (other && other->task_id != task_id)
-        other = other->next;
-    return other;
+    return &a->view;
 }
 
-const struct agent *agent_host(const struct agent *a)
+static bool is_hidden(const struct agent *a)
 {
-    return find_agent(a, a->task.network_task);
+    return gates_have_trait(&a->view, TRAIT_HIDDEN);
 }
 
-const struct agent *agent_partner(const struct agent *a)
+static int64_t requested_run(const struct agent *a)
 {
-    return find_agent(a, task_beside(&a->task));
-}
-
-bool agent_joins_processes(const struct agent *a)
-{
-    return *str_or_empty(a->spec.pid_of) || *str_or_empty(a->spec.ipc_of);
-}
-
-bool agent_is_running(const struct agent *a)
-{
-    return a->phase == AGENT_RUN || a->phase == AGENT_DRAIN || a->phase == AGENT_STOP;
-}
-
-bool agent_may_run(const struct agent *a)
-{
-    return agent_is_running(a) || (a->busy && a->phase != AGENT_FETCH);
-}
-
-bool agent_runs_once(const struct agent *a)
-{
-    struct store *store = a->daemon->store;
-    cleanup_of(service) struct service service = {0};
-    struct service *siblings;
-    size_t n;
-    /* The store is read only if the answer depends on the rest of the stack. */
-    const bool by_itself = spec_runs_once(&a->spec);
-    if (by_itself || !spec_may_complete(&a->spec) || spec_is_standalone(&a->spec) ||
-        store_get(store, TABLE_SERVICE, a->task.service_id, &service) < 0)
-        return by_itself;
-    store_list(store, TABLE_SERVICE, BY_STACK_ID, service.stack_id, &siblings, &n);
-    const bool runs_once = service_runs_once(&service, &a->spec, siblings, n);
-    record_free_list(&service_type, siblings, n);
-    return runs_once;
-}
-
-bool agent_should_end(const struct agent *a)
-{
-    return a->row_gone || a->halted || a->task.desired == DESIRED_END;
-}
-
-int64_t agent_grace_ms(const struct agent *a)
-{
-    if (spec_is_standalone(&a->spec) && a->spec.solo.grace_ms > 0)
-        return a->spec.solo.grace_ms;
-    if (a->task.stop_grace_ms > 0)
-        return a->task.stop_grace_ms;
-    return a->spec.stop_grace_ms ? a->spec.stop_grace_ms : GRACE_DEFAULT_MS;
+    const struct agent_policy *policy = a->owner->policy;
+    return policy->requested_run ? policy->requested_run(&a->view) : 0;
 }
 
 /* Greater than any before, also than what an earlier process of ours said that our copy of the
@@ -167,7 +121,7 @@ int64_t agent_grace_ms(const struct agent *a)
 static void next_sequence(struct agent *a)
 {
     int64_t now = clock_wall_ms();
-    a->sequence = a->sequence < now ? now : a->sequence + 1;
+    a->view.sequence = a->view.sequence < now ? now : a->view.sequence + 1;
 }
 
 static bool other_contents(const struct content_ref *a, size_t a_n, const struct content_ref *b,
@@ -189,28 +143,29 @@ static bool has_other_files(const struct spec *a, const struct spec *b)
 static void take_spec(struct agent *a, const struct task *task)
 {
     struct spec spec;
-    if (store_task_spec(a->daemon->store, task, &spec) < 0)
+    if (store_task_spec(a->view.daemon->store, task, &spec) < 0)
         return;
-    task_templates_expand(a->daemon->store, task, &spec);
-    const struct resources *limits = &a->spec.limits;
+    task_templates_expand(a->view.daemon->store, task, &spec);
+    const struct resources *limits = &a->view.spec.limits;
     if (limits->cpu_milli != spec.limits.cpu_milli)
         a->limits_due |= CONTAINER_UPDATE_CPU;
     if (limits->memory_bytes != spec.limits.memory_bytes)
         a->limits_due |= CONTAINER_UPDATE_MEMORY;
     if (limits->pids != spec.limits.pids)
         a->limits_due |= CONTAINER_UPDATE_PIDS;
-    if (a->spec.reservations.memory_bytes != spec.reservations.memory_bytes)
+    if (a->view.spec.reservations.memory_bytes != spec.reservations.memory_bytes)
         a->limits_due |= CONTAINER_UPDATE_RESERVED;
-    a->files_due = a->files_due || has_other_files(&a->spec, &spec) || task_files_are_live(&spec);
-    record_release(&spec_type, &a->spec);
-    a->spec = spec;
+    a->view.files_due =
+        a->view.files_due || has_other_files(&a->view.spec, &spec) || task_files_are_live(&spec);
+    record_release(&spec_type, &a->view.spec);
+    a->view.spec = spec;
 }
 
 /* The row's attempts include failures before a start, so they never use up the restart policy. */
 static int64_t reported_attempts(const struct agent *a)
 {
-    const int64_t allowed = a->spec.restart.max_attempts;
-    const int64_t attempts = MIN(a->task.attempts, ADOPTED_ATTEMPTS_MAX);
+    const int64_t allowed = a->view.spec.restart.max_attempts;
+    const int64_t attempts = MIN(a->view.task.attempts, ADOPTED_ATTEMPTS_MAX);
     return allowed > 0 ? MIN(attempts, allowed - 1) : attempts;
 }
 
@@ -219,139 +174,193 @@ static int64_t reported_attempts(const struct agent *a)
  */
 static bool catch_up_with_runs(struct agent *a)
 {
-    const struct task *row = &a->task;
-    const bool is_in_run = a->state == TASK_STARTING || a->state == TASK_RUNNING;
-    /* A run that a client of 'docker run' has asked for keeps its number until it is started. */
-    const bool is_next_reserved = a->spec.solo.run > row->run;
+    const struct task *row = &a->view.task;
+    const bool is_in_run = a->view.state == TASK_STARTING || a->view.state == TASK_RUNNING;
+    /* A run that a person has asked for keeps its number until it is started. */
+    const bool is_next_reserved = requested_run(a) > row->run;
     const int64_t run = row->run + (is_in_run && row->state == TASK_WAITING && !is_next_reserved);
-    if (run <= a->run)
+    if (run <= a->view.run)
         return false;
-    a->run = a->said_run = run;
-    a->attempts = MAX(a->attempts, reported_attempts(a));
+    a->view.run = a->said_run = run;
+    a->view.attempts = MAX(a->view.attempts, reported_attempts(a));
     /* Such a container was started meanwhile, and then went down with its node. */
-    if (a->spec.solo.run != 0 && !row->ready && a->spec.restart.condition != RESTART_NONE)
-        a->ready = false;
+    if (requested_run(a) != 0 && !row->ready && a->view.spec.restart.condition != RESTART_NONE)
+        a->view.ready = false;
     return true;
+}
+
+static void cancel_work(struct agent *a)
+{
+    agent_gates_tell(a, ON_CANCEL);
+    agent_cancel_fetch(a);
+}
+
+void agent_on_dismissed(struct agent *a)
+{
+    a->view.halted = true;
+    cancel_work(a);
+}
+
+void agent_on_halted(struct agent *a, bool removing)
+{
+    a->view.removing = removing;
+    a->quiet_ms = clock_boot_ms() + HALT_QUIET_MS;
+    agent_on_dismissed(a);
+}
+
+void agent_on_spec_edited(struct agent *a, const struct spec *spec)
+{
+    struct spec copy; /* @spec may borrow from the old one */
+    check(a->owner->policy->edits_spec);
+    record_copy(&spec_type, spec, &copy);
+    record_release(&spec_type, &a->view.spec);
+    a->view.spec = copy;
 }
 
 void agent_set_task(struct agent *a, const struct task *task)
 {
-    a->row_gone = !task;
+    a->view.row_gone = !task;
     if (task) {
-        if (task->revision != a->task.revision ||
-            (spec_is_standalone(&a->spec) && task->modified_index != a->task.modified_index))
+        if (task->revision != a->view.task.revision ||
+            (a->owner->policy->edits_spec && task->modified_index != a->view.task.modified_index))
             take_spec(a, task);
-        if (task->revision != a->task.revision)
+        if (task->revision != a->view.task.revision)
             agent_problem_on_new_spec(&a->problem, clock_boot_ms());
-        record_release(&task_type, &a->task);
-        record_copy(&task_type, task, &a->task);
+        record_release(&task_type, &a->view.task);
+        record_copy(&task_type, task, &a->view.task);
     }
-    if (agent_should_end(a))
-        agent_cancel_fetch(a);
+    if (agent_should_end(&a->view))
+        cancel_work(a);
     if (!task || task_is_terminal(task->state))
         return;
     /* What an earlier process of ours said arrived late: ours is the newer word. */
-    if (catch_up_with_runs(a) || task->sequence > a->sequence) {
-        a->sequence = MAX(a->sequence, task->sequence);
+    if (catch_up_with_runs(a) || task->sequence > a->view.sequence) {
+        a->view.sequence = MAX(a->view.sequence, task->sequence);
         next_sequence(a);
     }
     /* Our word did not arrive, or arrived half-way: say it again. */
-    if (task->sequence < a->sequence)
+    if (task->sequence < a->view.sequence)
         report(a);
 }
 
 static void report(struct agent *a)
 {
-    if (!a->owner->report || a->row_gone || (a->quiet_ms != 0 && a->task.desired != DESIRED_END))
+    if (!a->owner->report || a->view.row_gone ||
+        (a->quiet_ms != 0 && a->view.task.desired != DESIRED_END))
         return;
-    a->owner->report(
-        a, &(struct task_observation){.task_id = a->task_id,
-                                      .state = a->state,
-                                      .health = sleep_is_hidden(a) ? a->said_health : a->health,
-                                      .run = a->run,
-                                      .sequence = a->sequence,
-                                      .exit_code = a->exit_code,
-                                      .message = a->message,
-                                      .reason = (char *)(uintptr_t)reason_name(a->reason),
-                                      .state_ms = a->state_ms,
-                                      .attempts = a->attempts + a->failures,
-                                      .ready = a->ready,
-                                      .problem = a->problem.reported,
-                                      .last_failure = a->problem.last_failure,
-                                      .listening = a->listening,
-                                      .ports = a->said_ports});
+    a->owner->report(a, &(struct task_observation){
+                            .task_id = a->view.task_id,
+                            .state = a->view.state,
+                            .health = is_hidden(a) ? a->said_health : a->health.view.status,
+                            .run = a->view.run,
+                            .sequence = a->view.sequence,
+                            .exit_code = a->view.exit_code,
+                            .message = a->view.message,
+                            .reason = (char *)(uintptr_t)reason_name(a->view.reason),
+                            .state_ms = a->state_ms,
+                            .attempts = a->view.attempts + a->view.failures,
+                            .ready = a->view.ready,
+                            .problem = a->problem.reported,
+                            .last_failure = a->problem.last_failure,
+                            .listening = a->health.listening,
+                            .ports = a->view.said_ports});
 }
 
 /* Returns true if the task's problem, its last failure or its open ports have changed. */
 static bool update_problem(struct agent *a)
 {
     const int64_t now = clock_boot_ms();
-    const bool runs = a->phase == AGENT_RUN;
-    const bool serves = runs && a->state == TASK_RUNNING &&
-                        (a->health == HEALTH_NONE || a->health == HEALTH_HEALTHY);
-    const bool by_ports = a->state == TASK_RUNNING && a->health == HEALTH_NONE;
-    const struct task_ports ports = by_ports ? a->ports : (struct task_ports){0};
-    const bool has_other_ports = !record_equal(&task_ports_type, &ports, &a->said_ports) &&
-                                 store_level(a->daemon->store) >= TASK_PORTS_LEVEL;
+    const bool runs = a->view.phase == AGENT_RUN;
+    const bool serves =
+        runs && a->view.state == TASK_RUNNING &&
+        (a->health.view.status == HEALTH_NONE || a->health.view.status == HEALTH_HEALTHY);
+    const bool by_ports = a->view.state == TASK_RUNNING && a->health.view.status == HEALTH_NONE;
+    const struct task_ports ports = by_ports ? a->health.ports : (struct task_ports){0};
+    const bool has_other_ports = !record_equal(&task_ports_type, &ports, &a->view.said_ports) &&
+                                 store_level(a->view.daemon->store) >= TASK_PORTS_LEVEL;
     const bool listens_elsewhere =
-        a->listening_changed && store_level(a->daemon->store) >= TASK_LISTENING_LEVEL;
+        a->health.listening_changed && store_level(a->view.daemon->store) >= TASK_LISTENING_LEVEL;
     const bool changed =
         agent_problem_update(&a->problem, runs, now) || has_other_ports || listens_elsewhere;
-    a->listening_changed &= !listens_elsewhere;
+    if (listens_elsewhere)
+        inherited_ports_on_reported(&a->health);
     if (has_other_ports)
-        a->said_ports = ports;
+        a->view.said_ports = ports;
     return (serves && agent_problem_on_serving(&a->problem, now)) || changed;
 }
 
 /* A problem that comes or goes is no change of state: state_ms stays, which rollouts go by. */
 static void report_problem(struct agent *a)
 {
-    if (task_is_terminal(a->state) || sleep_is_hidden(a) || !update_problem(a))
+    if (task_is_terminal(a->view.state) || is_hidden(a) || !update_problem(a))
         return;
     next_sequence(a);
     report(a);
 }
 
-/* A task keeps the reason of its last failure until it runs again. A container of 'docker run' does
- * not: its client would take the old reason for the result of this start. */
+/* A task keeps the reason of its last failure until it runs again. */
 static bool keeps_reason(const struct agent *a, enum task_state state)
 {
     bool starting = state == TASK_FETCHING || state == TASK_CREATING || state == TASK_STARTING;
-    bool waited = a->reason == REASON_READY || a->reason == REASON_WAITING_FOR_LEASE ||
-                  a->reason == REASON_WAITING_FOR_NETWORK || a->reason == REASON_WAITING_FOR_DATA ||
-                  a->reason == REASON_WAITING_FOR_MEMORY || a->reason == REASON_WAITING_FOR_QUOTA ||
-                  a->reason == REASON_WAITING_FOR_DEPENDENCY || reason_withdraws(a->reason);
-    if (a->reason == REASON_DISK_QUOTA) /* it is all that keeps the task stopped */
+    bool waited =
+        a->view.reason == REASON_READY || a->view.reason == REASON_WAITING_FOR_LEASE ||
+        a->view.reason == REASON_WAITING_FOR_NETWORK || a->view.reason == REASON_WAITING_FOR_DATA ||
+        a->view.reason == REASON_WAITING_FOR_MEMORY || a->view.reason == REASON_WAITING_FOR_QUOTA ||
+        a->view.reason == REASON_WAITING_FOR_DEPENDENCY || reason_withdraws(a->view.reason);
+    if (a->view.reason == REASON_DISK_QUOTA) /* it is all that keeps the task stopped */
         return starting;
-    return starting && !waited && a->attempts + a->failures > 0 && !spec_is_standalone(&a->spec);
+    return starting && !waited && a->view.attempts + a->view.failures > 0 &&
+           !a->owner->policy->reports_only_result;
 }
 
 void agent_say(struct agent *a, enum task_state state, int reason, const char *text)
 {
-    char message[sizeof(a->message)];
-    if (sleep_is_hidden(a))
+    char message[sizeof(a->view.message)];
+    if (is_hidden(a))
         return;
-    if (state == TASK_RUNNING && a->step != 0) /* nothing may be sent to it yet */
+    if (state == TASK_RUNNING && a->view.step != 0) /* nothing may be sent to it yet */
         state = TASK_STARTING;
-    if (state == TASK_RUNNING && reason_withdraws(a->stop.reason)) { /* until the run has ended */
-        reason = a->stop.reason;
-        text = *text ? text : a->stop.text;
+    if (state == TASK_RUNNING &&
+        reason_withdraws(a->view.stop.reason)) { /* until the run has ended */
+        reason = a->view.stop.reason;
+        text = *text ? text : a->view.stop.text;
     }
     str_shorten(message, sizeof(message), text);
     if (*text || !keeps_reason(a, state))
-        a->reason = (unsigned short)(*text ? reason : REASON_NONE);
-    if (a->state == state && a->said_run == a->run && a->said_health == a->health &&
-        a->said_ready == a->ready && strcmp(a->message, message) == 0)
+        a->view.reason = (unsigned short)(*text ? reason : REASON_NONE);
+    if (a->view.state == state && a->said_run == a->view.run &&
+        a->said_health == a->health.view.status && a->said_ready == a->view.ready &&
+        strcmp(a->view.message, message) == 0)
         return;
-    a->state = state;
-    a->said_run = a->run;
-    a->said_health = a->health;
-    a->said_ready = a->ready;
-    memcpy(a->message, message, sizeof(message));
+    a->view.state = state;
+    a->said_run = a->view.run;
+    a->said_health = a->health.view.status;
+    a->said_ready = a->view.ready;
+    memcpy(a->view.message, message, sizeof(message));
     next_sequence(a);
     a->state_ms = clock_wall_ms();
     update_problem(a);
     report(a);
+}
+
+static void say_running(struct agent *a)
+{
+    agent_say(a, TASK_RUNNING, a->view.note_reason, a->view.note);
+}
+
+void agent_on_noticed(struct agent *a, int reason, const char *text)
+{
+    a->view.note_reason = (unsigned short)reason;
+    str_fill(a->view.note, sizeof(a->view.note), text);
+    say_running(a);
+}
+
+void agent_on_checked(struct agent *a, int reason, const char *text)
+{
+    if (text)
+        agent_say(a, TASK_RUNNING, reason, text);
+    else
+        say_running(a);
 }
 
 /* The delay after @times earlier tries: @first, doubled each time up to @max. Later tries get some
@@ -359,7 +368,7 @@ void agent_say(struct agent *a, enum task_state state, int reason, const char *t
 static int64_t backoff_ms(const struct agent *a, int64_t first, int64_t times, int64_t max)
 {
     int64_t delay = first;
-    uint64_t h = (uint64_t)a->task.id * 0x9e3779b97f4a7c15U + (uint64_t)times;
+    uint64_t h = (uint64_t)a->view.task.id * 0x9e3779b97f4a7c15U + (uint64_t)times;
     for (int64_t i = 0; i < times && delay < max; i++)
         delay *= 2;
     h = (h ^ h >> 29) * 0xbf58476d1ce4e5b9U;
@@ -370,28 +379,33 @@ static int64_t backoff_ms(const struct agent *a, int64_t first, int64_t times, i
 
 /* --- before the start ------------------------------------------------------------------------ */
 
-bool agent_waits_for_storage(const struct agent *a)
+/* Missing storage does not count as a failure, or the task would be moved away from its data. */
+static void fail_attempt(struct agent *a, const struct ruling *failure)
 {
-    return a->state == TASK_WAITING && a->reason == REASON_STORAGE_MISSING;
+    agent_phase_enter(a, AGENT_RETRY);
+    agent_gates_tell(a, ON_SETBACK);
+    a->view.due_ms =
+        clock_boot_ms() + (failure->reason == REASON_STORAGE_MISSING
+                               ? STORAGE_AGAIN_MS
+                               : backoff_ms(a, RETRY_FIRST_MS, a->view.failures++, RETRY_MAX_MS));
+    if (failure->requests & REQUEST_NO_DELAY && a->view.failures == 1)
+        a->view.due_ms = clock_boot_ms();
+    if (failure->requests & REQUEST_NOT_READY)
+        a->view.ready = false;
+    agent_say(a, TASK_WAITING, failure->reason, failure->text);
 }
 
-/* Missing storage does not count as a failure, or the task would be moved away from its data. */
 static void retry_later(struct agent *a, const struct err *err)
 {
-    a->phase = AGENT_RETRY;
-    sleep_give_up(a);
-    a->due_ms =
-        clock_boot_ms() + (err->reason == REASON_STORAGE_MISSING
-                               ? STORAGE_AGAIN_MS
-                               : backoff_ms(a, RETRY_FIRST_MS, a->failures++, RETRY_MAX_MS));
-    agent_say(a, TASK_WAITING, reason_of_err(err), err->msg);
+    const struct ruling failure = ruling_of_error(err);
+    fail_attempt(a, &failure);
 }
 
 void agent_on_fetched(struct agent *a, const struct err *err)
 {
     if (err->code == 0)
-        a->phase = AGENT_CREATE;
-    else if (!agent_should_end(a))
+        agent_phase_enter(a, AGENT_CREATE);
+    else if (!agent_should_end(&a->view))
         retry_later(a, err);
     agent_step(a);
 }
@@ -401,52 +415,75 @@ void agent_on_created(struct agent *a, const struct err *err)
     if (err->code != 0) {
         retry_later(a, err);
     } else {
-        a->has_netns = true;
-        a->phase = a->task.addresses_n > 0 ? AGENT_NETWORK : AGENT_START;
-        a->network_generation = netsync_request(a->daemon->task->netsync);
+        a->view.has_netns = true;
+        agent_phase_enter(a, a->view.task.addresses_n > 0 ? AGENT_NETWORK : AGENT_START);
+        a->network_generation = netsync_request(a->view.daemon->task->netsync);
     }
     agent_step(a);
 }
 
 void agent_on_network(struct agent *a, int64_t generation, bool connected)
 {
-    if (a->phase != AGENT_NETWORK || a->busy || generation < a->network_generation)
+    if (a->view.phase != AGENT_NETWORK || a->view.busy || generation < a->network_generation)
         return;
     if (connected) {
-        a->phase = AGENT_START;
+        agent_phase_enter(a, AGENT_START);
     } else {
         struct err err;
-        err_set(&err, ERR_UNAVAILABLE, "network: %s", netsync_error(a->daemon->task->netsync));
+        err_set(&err, ERR_UNAVAILABLE, "network: %s", netsync_error(a->view.daemon->task->netsync));
         retry_later(a, &err);
     }
     agent_step(a);
 }
 
-void agent_on_discarded(struct agent *a)
+static void update_files(struct agent *a)
 {
-    check(a->phase == AGENT_START);
-    a->phase = AGENT_CREATE;
+    agent_run_files(a);
+    a->view.files_due = false;
+}
+
+void agent_follow(struct agent *a, const struct task_gate *g, const struct ruling *ruling)
+{
+    if (ruling->verdict == GATE_WAIT && *ruling->text) {
+        agent_say(a, TASK_WAITING, ruling->reason, ruling->text);
+    } else if (ruling->verdict == GATE_FAIL) {
+        fail_attempt(a, ruling);
+    } else if (ruling->verdict == GATE_RECREATE) {
+        check(a->view.phase == AGENT_START);
+        agent_phase_enter(a, AGENT_CREATE);
+    }
+    if (ruling->requests & REQUEST_REPORT && a->view.phase == AGENT_RUN)
+        say_running(a);
+    if (ruling->requests & REQUEST_POLL)
+        a->poll_ms = clock_boot_ms();
+    if (ruling->requests & REQUEST_CHECK)
+        health_hurry(&a->health);
+    if (ruling->requests & REQUEST_FILES)
+        update_files(a);
+    if (ruling->requests & REQUEST_END)
+        a->owner->request_end(a);
+    if (ruling->job.work)
+        agent_gates_run_job(a, g, &ruling->job);
 }
 
 /* True when a gate is closed at @stage, which is then reported. */
 static bool waits_at(struct agent *a, enum gate_stage stage)
 {
-    const struct gate *gate;
-    const struct ruling ruling = gates_find_closed(a, stage, &gate);
+    const struct task_gate *gate;
+    const struct ruling ruling = gates_find_closed(&a->view, stage, &gate);
     if (!gate)
         return false;
     if (stage == STAGE_WANTED) {
-        a->ready = true;
-        a->wanted_ms = 0;
+        a->view.ready = true;
+        a->view.wanted_ms = 0;
     }
-    if (stage == STAGE_FETCH && a->task.desired == DESIRED_READY)
-        a->ready = ruling.is_ready;
+    if (stage == STAGE_FETCH && a->view.task.desired == DESIRED_READY)
+        a->view.ready = ruling.is_ready;
     if (ruling.by_person)
-        a->attempts = a->failures = 0;
-    if (gate->on_wait)
-        gate->on_wait(a);
+        a->view.attempts = a->view.failures = 0;
+    agent_gates_tell_one(a, gate, ON_WAIT);
     if (*ruling.text) /* a run that was reported as waiting counts as over */
-        agent_say(a, a->run_goes_on && stage != STAGE_WANTED ? TASK_STARTING : TASK_WAITING,
+        agent_say(a, a->view.run_goes_on && stage != STAGE_WANTED ? TASK_STARTING : TASK_WAITING,
                   ruling.reason, ruling.text);
     return true;
 }
@@ -461,50 +498,56 @@ static bool has_own_address(const struct spec *spec)
 }
 
 /* Returns true if its networks must be applied again: another task has had its address until now,
- * or a container of 'docker run' may have joined one. */
+ * or it may have joined one while it rested. */
 static bool leave_rest(struct agent *a)
 {
-    a->ready = false;
-    a->due_ms = 0;
-    a->last_words[0] = '\0';
-    if (spec_is_standalone(&a->spec) ? a->task.addresses_n == 0 : !has_own_address(&a->spec))
+    a->view.ready = false;
+    a->view.due_ms = 0;
+    a->view.last_words[0] = '\0';
+    if (a->owner->policy->edits_spec ? a->view.task.addresses_n == 0
+                                     : !has_own_address(&a->view.spec))
         return false;
-    a->phase = AGENT_NETWORK;
-    a->network_generation = netsync_request(a->daemon->task->netsync);
+    agent_phase_enter(a, AGENT_NETWORK);
+    a->network_generation = netsync_request(a->view.daemon->task->netsync);
     return true;
 }
 
 static void step_start(struct agent *a, int64_t now)
 {
-    if (waits_at(a, STAGE_WANTED) || (a->ready && leave_rest(a)))
+    if (waits_at(a, STAGE_WANTED) || (a->view.ready && leave_rest(a)))
         return;
-    a->wanted_ms = a->wanted_ms ?: now;
+    a->view.wanted_ms = a->view.wanted_ms ?: now;
     if (waits_at(a, STAGE_START))
         return;
-    a->wanted_ms = 0;
-    gates_on_start(a);
-    a->run += !sleep_is_hidden(a) && !a->run_goes_on;
-    a->run_goes_on = false;
-    a->started_ms = 0;
+    a->view.wanted_ms = 0;
+    if (a->view.run < requested_run(a)) { /* a person's start is not a restart */
+        a->view.run = requested_run(a) - 1;
+        a->view.attempts = 0;
+        agent_problem_on_new_spec(&a->problem, clock_boot_ms());
+    }
+    agent_gates_tell(a, ON_START);
+    a->view.run += !is_hidden(a) && !a->view.run_goes_on;
+    a->view.run_goes_on = false;
+    a->view.started_ms = 0;
     agent_say(a, TASK_STARTING, REASON_NONE, "");
     a->owner->start(a);
 }
 
 /* A start that has failed is tried again even while a person has the task stopped, but whoever
- * waits for that stop must see it. A container of 'docker run' that never ran is not there yet. */
+ * waits for that stop must see it. A task that never ran is not between two runs yet. */
 static void step_retry(struct agent *a, int64_t now)
 {
-    const struct gate *gate;
-    const bool is_solo = spec_is_standalone(&a->spec);
-    if (gates_find_closed(a, STAGE_WANTED, &gate).by_person && (a->run > 0 || !is_solo)) {
-        a->ready = true;
-        agent_say(a, TASK_WAITING, a->reason, a->message);
-    } else if (!is_solo) {
-        a->ready = false;
+    const struct task_gate *gate;
+    const bool rests = a->owner->policy->rests_between_runs;
+    if (gates_find_closed(&a->view, STAGE_WANTED, &gate).by_person && (a->view.run > 0 || !rests)) {
+        a->view.ready = true;
+        agent_say(a, TASK_WAITING, a->view.reason, a->view.message);
+    } else if (!rests) {
+        a->view.ready = false;
     }
-    if (now >= a->due_ms) {
-        a->due_ms = 0;
-        a->phase = AGENT_FETCH;
+    if (now >= a->view.due_ms) {
+        a->view.due_ms = 0;
+        agent_phase_enter(a, AGENT_FETCH);
     }
 }
 
@@ -512,12 +555,12 @@ static void step_retry(struct agent *a, int64_t now)
 
 static bool may_restart(const struct agent *a, int64_t exit_code)
 {
-    const struct restart_policy *policy = &a->spec.restart;
-    if (policy->max_attempts > 0 && a->attempts >= policy->max_attempts)
+    const struct restart_policy *policy = &a->view.spec.restart;
+    if (policy->max_attempts > 0 && a->view.attempts >= policy->max_attempts)
         return false;
     switch (policy->condition) {
     case RESTART_ANY:
-        return exit_code != 0 || !spec_completes(&a->spec, a->has_lasted);
+        return exit_code != 0 || !spec_completes(&a->view.spec, a->has_lasted);
     case RESTART_ON_FAILURE:
         return exit_code != 0;
     case RESTART_NONE:
@@ -532,52 +575,52 @@ static bool is_crash(const struct agent *a, int64_t exit_code, int reason)
     if (reason == REASON_NODE_RESTARTED || reason == REASON_LEASE_EXPIRED ||
         reason == REASON_STOPPING)
         return false;
-    return exit_code != 0 || clock_boot_ms() - a->started_ms < RESTART_WINDOW_MS;
+    return exit_code != 0 || clock_boot_ms() - a->view.started_ms < RESTART_WINDOW_MS;
 }
 
 /* Keep the container, and start it again when the gates allow. */
 static void suspend(struct agent *a)
 {
-    a->phase = a->has_netns ? AGENT_START : AGENT_FETCH;
-    a->due_ms = 0;
+    agent_phase_enter(a, a->view.has_netns ? AGENT_START : AGENT_FETCH);
+    a->view.due_ms = 0;
 }
 
 /* Suspend it until a person starts it again. */
 static void rest(struct agent *a, const struct run_end *end)
 {
     suspend(a);
-    a->attempts = 0;
-    if (!spec_is_standalone(&a->spec)) {
+    a->view.attempts = 0;
+    if (!a->owner->policy->rests_between_runs) {
         waits_at(a, STAGE_WANTED);
         return;
     }
-    a->last_words_reason = (unsigned short)end->reason;
-    str_fill(a->last_words, sizeof(a->last_words),
+    a->view.last_words_reason = (unsigned short)end->reason;
+    str_fill(a->view.last_words, sizeof(a->view.last_words),
              *end->message ? end->message : "exited with code 0");
-    a->ready = true;
-    agent_say(a, TASK_WAITING, a->last_words_reason, a->last_words);
+    a->view.ready = true;
+    agent_say(a, TASK_WAITING, a->view.last_words_reason, a->view.last_words);
 }
 
 /* A run that its node took down did nothing wrong: it begins again at once, each time. */
 static void follow_restart_policy(struct agent *a, const struct run_end *end)
 {
-    const int64_t first_ms = a->spec.restart.delay_ms ?: DELAY_DEFAULT_MS;
-    if (!may_restart(a, end->exit_code) && spec_is_standalone(&a->spec)) {
+    const int64_t first_ms = a->view.spec.restart.delay_ms ?: DELAY_DEFAULT_MS;
+    if (!may_restart(a, end->exit_code) && a->owner->policy->rests_between_runs) {
         rest(a, end);
     } else if (!may_restart(a, end->exit_code)) {
-        a->phase = AGENT_DONE;
-        a->due_ms = 0;
+        agent_phase_enter(a, AGENT_DONE);
+        a->view.due_ms = 0;
         agent_say(a, end->exit_code == 0 ? TASK_COMPLETE : TASK_FAILED, end->reason, end->message);
     } else {
         if (!end->rebooted && is_crash(a, end->exit_code, end->reason))
             agent_problem_on_crash(&a->problem, end->reason,
                                    *end->message ? end->message : "exited with code 0", false,
                                    clock_boot_ms());
-        a->phase = AGENT_DELAY;
-        a->due_ms = clock_boot_ms();
+        agent_phase_enter(a, AGENT_DELAY);
+        a->view.due_ms = clock_boot_ms();
         if (!end->rebooted)
-            a->due_ms += backoff_ms(a, first_ms, a->attempts++,
-                                    a->spec.restart.max_delay_ms ?: DELAY_MAX_MS);
+            a->view.due_ms += backoff_ms(a, first_ms, a->view.attempts++,
+                                         a->view.spec.restart.max_delay_ms ?: DELAY_MAX_MS);
         agent_say(a, TASK_WAITING, end->reason, end->message);
     }
 }
@@ -585,30 +628,31 @@ static void follow_restart_policy(struct agent *a, const struct run_end *end)
 /* A run has ended or could not begin, and the task goes on. */
 static void on_run_ended(struct agent *a, struct run_end end)
 {
-    const int64_t window_ms = spec_restart_window_ms(&a->spec);
-    const struct ruling stop = run_end_precedes_stop(a) ? RULING_GO : a->stop;
+    const int64_t window_ms = spec_restart_window_ms(&a->view.spec);
+    const struct ruling stop = run_end_precedes_stop(a) ? RULING_GO : a->view.stop;
     /* A person's stop counts even if the run has ended by itself first. */
-    const bool by_person = stop.by_person || gates_judge_run(a).by_person;
+    const bool by_person = stop.by_person || gates_judge_run(&a->view).by_person;
     /* What runs once cannot go on where it was stopped, so it has failed. */
     const bool has_failed = !by_person && stop.verdict != GATE_GO &&
-                            (stop.verdict == GATE_RESTART || agent_runs_once(a));
-    a->stop = RULING_GO;
+                            (stop.verdict == GATE_RESTART || agent_runs_once(&a->view));
+    a->view.stop = RULING_GO;
     a->withdraw_ms = 0;
     task_drain_release(a);
     hooks_release(a);
-    if (sleep_on_run_ended(a)) {
+    if (agent_gates_tell(a, ON_RUN_ENDED).verdict == GATE_SUSPEND) {
+        a->view.last_words[0] = '\0';
         suspend(a);
         return;
     }
-    if (has_failed && (stop.is_urgent || !spec_is_standalone(&a->spec))) {
+    if (has_failed && (stop.is_urgent || !a->owner->policy->reports_only_result)) {
         end.exit_code = end.exit_code ?: EXIT_UNHEALTHY;
         end.reason = stop.reason;
         str_fill(end.message, sizeof(end.message), stop.text);
     }
-    a->exit_code = end.exit_code;
+    a->view.exit_code = end.exit_code;
     a->has_lasted |= end.ran_ms >= window_ms;
-    if (end.rebooted || (a->started_ms && clock_boot_ms() - a->started_ms >= window_ms))
-        a->attempts = 0;
+    if (end.rebooted || (a->view.started_ms && clock_boot_ms() - a->view.started_ms >= window_ms))
+        a->view.attempts = 0;
     if (by_person)
         rest(a, &end);
     else if (stop.verdict != GATE_GO && !has_failed)
@@ -622,50 +666,43 @@ static void on_run_ended(struct agent *a, struct run_end end)
 /* A program that @is_restored has started long ago, and goes on as healthy as it was. */
 static void on_running(struct agent *a, bool is_restored)
 {
-    a->phase = AGENT_RUN;
+    agent_phase_enter(a, AGENT_RUN);
     a->killed = false;
-    a->failures = 0;
-    a->started_ms = clock_boot_ms();
+    a->view.failures = 0;
+    a->view.started_ms = clock_boot_ms();
     a->oom_kills = 0;
-    a->note[0] = a->last_words[0] = '\0';
-    agent_problem_on_start(&a->problem, a->started_ms);
-    if (a->step != 0) {
+    a->view.note[0] = a->view.last_words[0] = '\0';
+    agent_problem_on_start(&a->problem, a->view.started_ms);
+    if (a->view.step != 0) {
         agent_steps_on_started(a);
     } else {
-        listening_begin(a);
-        health_begin(a);
+        listening_begin(&a->health);
+        health_begin(&a->health);
         if (is_restored)
-            health_continue(a);
+            health_continue(&a->health);
         else
             hooks_begin(a);
         agent_say(a, TASK_RUNNING, REASON_NONE, "");
-        gates_on_running(a);
+        agent_gates_tell(a, ON_RUNNING);
     }
     agent_look(a); /* it may be over already */
 }
 
-void agent_on_started(struct agent *a, const struct err *err)
+/* @ruling is what the gates make of @err. */
+static void on_start_failed(struct agent *a, const struct err *err, const struct ruling *ruling)
 {
-    const bool is_restore = live_gate_restores(a);
-    if (is_restore)
-        live_gate_on_restored(a, err);
-    if (err->code == 0) {
-        on_running(a, is_restore);
-    } else if (is_restore) {
-        log_warn("node", "restore %s: %s", a->id, err->msg); /* the old task goes on */
-    } else if (spec_is_standalone(&a->spec) && a->run == a->spec.solo.run) {
+    if (ruling->verdict == GATE_SUSPEND) {
         struct run_end end = run_end_of_failed_start(err);
-        cleanup_free char *message = str_printf(SOLO_NOT_STARTED "%s", err->msg);
-        str_fill(end.message, sizeof(end.message), message);
-        a->exit_code = end.exit_code;
+        str_fill(end.message, sizeof(end.message), ruling->text);
+        a->view.exit_code = end.exit_code;
         rest(a, &end);
     } else if ((err->code == ERR_NOTFOUND && err->reason != REASON_START_FAILED) ||
                err->code == ERR_CORRUPT) {
         /* Its image or files went away under it, or a power cut emptied them: from the top, and at
          * first at once. */
-        retry_later(a, err);
-        if (a->failures == 1)
-            a->due_ms = clock_boot_ms();
+        struct ruling failure = ruling_of_error(err);
+        failure.requests = REQUEST_NO_DELAY;
+        fail_attempt(a, &failure);
     } else if (err->reason == REASON_MOUNT_NOT_RESPONDING ||
                err->reason == REASON_STORAGE_MISSING) {
         retry_later(a, err); /* it did not run, so its restart policy is not used up */
@@ -673,45 +710,65 @@ void agent_on_started(struct agent *a, const struct err *err)
         agent_problem_on_start(&a->problem, clock_boot_ms());
         on_run_ended(a, run_end_of_failed_start(err));
     }
+}
+
+void agent_on_started(struct agent *a, const struct err *err)
+{
+    const bool resumes = gates_have_trait(&a->view, TRAIT_RESUMES);
+    const struct ruling ruling = agent_gates_on_started(a, err);
+    if (err->code == 0)
+        on_running(a, resumes);
+    else if (!resumes)
+        on_start_failed(a, err, &ruling);
     agent_step(a);
+}
+
+void agent_on_port_expected(struct agent *a, int64_t at_ms)
+{
+    a->poll_ms = MIN(a->poll_ms, at_ms);
+}
+
+bool agent_is_dormant(const struct agent *a, int64_t now_ms)
+{
+    return (a->view.phase != AGENT_RUN || now_ms < a->poll_ms) &&
+           gates_have_trait(&a->view, TRAIT_DORMANT);
 }
 
 void agent_look(struct agent *a)
 {
-    if (a->busy || !agent_is_running(a)) {
+    if (a->view.busy || !agent_is_running(&a->view)) {
         a->poll_ms = clock_boot_ms(); /* as soon as it may */
         return;
     }
     /* Set now: its end may be seen before the answer. */
-    a->poll_ms = looks_next_ms(clock_boot_ms() + (sleep_is_resting(a) ? LOOK_ASLEEP_MS : 0));
+    a->poll_ms = looks_next_ms(clock_boot_ms() +
+                               (gates_have_trait(&a->view, TRAIT_DORMANT) ? LOOK_DORMANT_MS : 0));
     a->owner->look(a);
 }
 
 /* The container lives on without some of its processes: whoever looks at the task is to know. */
 static void note_oom_kills(struct agent *a, int64_t kills)
 {
-    if (kills <= a->oom_kills || a->phase != AGENT_RUN)
+    if (kills <= a->oom_kills || a->view.phase != AGENT_RUN)
         return;
     a->oom_kills = kills;
-    a->note_reason = REASON_OUT_OF_MEMORY;
+    a->view.note_reason = REASON_OUT_OF_MEMORY;
     char limit[80];
-    quota_name_memory_limit(a, limit, sizeof(limit));
-    snprintf(a->note, sizeof(a->note), "out of memory: %d of its processes killed (%s)", (int)kills,
-             limit);
-    log_warn("node", "%s: %s", a->id, a->note);
-    agent_problem_on_crash(&a->problem, a->note_reason, a->note, true, clock_boot_ms());
-    agent_say(a, TASK_RUNNING, a->note_reason, a->note);
+    quota_name_memory_limit(&a->view, limit, sizeof(limit));
+    snprintf(a->view.note, sizeof(a->view.note), "out of memory: %d of its processes killed (%s)",
+             (int)kills, limit);
+    log_warn("node", "%s: %s", a->view.id, a->view.note);
+    agent_problem_on_crash(&a->problem, a->view.note_reason, a->view.note, true, clock_boot_ms());
+    say_running(a);
 }
 
 static void note_pause(struct agent *a, bool paused)
 {
-    bool noted = *a->note && a->note_reason == REASON_STOPPED;
-    if (paused == noted || a->phase != AGENT_RUN || a->health == HEALTH_UNHEALTHY ||
-        spec_is_standalone(&a->spec))
+    bool noted = *a->view.note && a->view.note_reason == REASON_STOPPED;
+    if (paused == noted || a->view.phase != AGENT_RUN ||
+        a->health.view.status == HEALTH_UNHEALTHY || a->owner->policy->reports_only_result)
         return;
-    a->note_reason = REASON_STOPPED;
-    str_fill(a->note, sizeof(a->note), paused ? "paused" : "");
-    agent_say(a, TASK_RUNNING, a->note_reason, a->note);
+    agent_on_noticed(a, REASON_STOPPED, paused ? "paused" : "");
 }
 
 static void on_ended(struct agent *a, const struct container_state *state)
@@ -719,45 +776,44 @@ static void on_ended(struct agent *a, const struct container_state *state)
     const struct run_end end = run_end_of(a, state);
     /* After a reboot its namespace is gone too: the next run begins with CREATE. */
     if (!state || state->status != CONTAINER_EXITED)
-        a->has_netns = false;
-    a->health = HEALTH_NONE;
-    if (!a->ending) {
+        a->view.has_netns = false;
+    health_end(&a->health);
+    if (!a->view.ending) {
         on_run_ended(a, end);
         return;
     }
-    a->exit_code = end.exit_code;
+    a->view.exit_code = end.exit_code;
     if (a->killed) {
-        a->last_words_reason = (unsigned short)end.reason;
-        str_fill(a->last_words, sizeof(a->last_words), end.message);
+        a->view.last_words_reason = (unsigned short)end.reason;
+        str_fill(a->view.last_words, sizeof(a->view.last_words), end.message);
     }
     if (run_end_completes_work(a, &end))
         agent_say(a, TASK_COMPLETE, end.reason, end.message);
-    a->phase = AGENT_REMOVE;
-    a->due_ms = 0; /* the rest of its grace is not needed */
+    agent_phase_enter(a, AGENT_REMOVE);
+    a->view.due_ms = 0; /* the rest of its grace is not needed */
 }
 
 void agent_on_looked(struct agent *a, const struct err *err, const struct container_state *state)
 {
-    if (!agent_is_running(a))
+    if (!agent_is_running(&a->view))
         return;
     if (err->code != 0 && err->code != ERR_NOTFOUND) {
-        log_warn("node", "inspect %s: %s", a->id, err->msg);
+        log_warn("node", "inspect %s: %s", a->view.id, err->msg);
         return;
     }
     if (err->code == 0)
-        live_gate_on_state(a, state);
+        agent_gates_on_polled(a, state);
     if (err->code == 0 && state->status == CONTAINER_RUNNING) {
         note_oom_kills(a, state->oom_kills);
         note_pause(a, state->paused && state->held_for == 0);
-        sleep_on_looked(a, state->asleep);
-    } else if (err->code == 0 && a->phase == AGENT_RUN && a->step != 0 &&
-               state->steps_done >= a->step) {
+    } else if (err->code == 0 && a->view.phase == AGENT_RUN && a->view.step != 0 &&
+               state->steps_done >= a->view.step) {
         /* An init container has succeeded, so its earlier failures are no crash loop of what
          * follows. */
         a->problem.looping = false;
         a->problem.crashes.crashes = 0;
-        a->run_goes_on = true;
-        a->phase = a->has_netns ? AGENT_START : AGENT_CREATE;
+        a->view.run_goes_on = true;
+        agent_phase_enter(a, a->view.has_netns ? AGENT_START : AGENT_CREATE);
     } else {
         on_ended(a, err->code == 0 ? state : NULL);
     }
@@ -767,33 +823,32 @@ void agent_on_looked(struct agent *a, const struct err *err, const struct contai
 void agent_on_filed(struct agent *a, const struct err *err)
 {
     if (err->code == 0 || err->code == ERR_NOTFOUND ||
-        (a->phase != AGENT_RUN && !sleep_is_hidden(a)))
+        (a->view.phase != AGENT_RUN && !is_hidden(a)))
         return; /* or it does not run any more: the next run has them */
-    log_warn("node", "%s: update configs and secrets: %s", a->id, err->msg);
-    a->files_due = true;
-    a->files_ms = clock_boot_ms() + FILES_AGAIN_MS;
+    log_warn("node", "%s: update configs and secrets: %s", a->view.id, err->msg);
+    a->view.files_due = true;
+    a->view.files_ms = clock_boot_ms() + FILES_AGAIN_MS;
 }
 
 void agent_on_limited(struct agent *a, const struct err *err)
 {
-    if (err->code != 0 && a->phase == AGENT_RUN) {
-        log_warn("node", "%s: %s", a->id, err->msg);
+    if (err->code != 0 && a->view.phase == AGENT_RUN) {
+        log_warn("node", "%s: %s", a->view.id, err->msg);
         cleanup_free char *text = str_printf("cannot apply its new limits: %s", err->msg);
-        a->note_reason = REASON_LIMITS_NOT_APPLIED;
-        str_shorten(a->note, sizeof(a->note), text);
-        agent_say(a, TASK_RUNNING, a->note_reason, a->note);
+        a->view.note_reason = REASON_LIMITS_NOT_APPLIED;
+        str_shorten(a->view.note, sizeof(a->view.note), text);
+        say_running(a);
     }
     agent_step(a);
 }
 
 static void step_run(struct agent *a, int64_t now)
 {
-    if (a->limits_due && a->step == 0 && !quota_holds_limits(a)) {
+    if (a->limits_due && a->view.step == 0 && !quota_holds_limits(&a->view)) {
         agent_run_limits(a);
         a->limits_due = 0;
-    } else if (a->files_due && a->step == 0 && now >= a->files_ms) {
-        agent_run_files(a);
-        a->files_due = false;
+    } else if (a->view.files_due && a->view.step == 0 && now >= a->view.files_ms) {
+        update_files(a);
     } else if (now >= a->poll_ms) {
         agent_look(a);
     }
@@ -803,14 +858,14 @@ static void step_run(struct agent *a, int64_t now)
 
 void agent_on_run_failed(struct agent *a, int reason, const char *text)
 {
-    if (a->stop.verdict == GATE_GO)
-        a->stop = ruling_of(GATE_RESTART, reason, "%s", text);
+    if (a->view.stop.verdict == GATE_GO)
+        a->view.stop = ruling_of(GATE_RESTART, reason, "%s", text);
 }
 
 static bool must_stop_later(const struct agent *a)
 {
-    const struct gate *gate;
-    return gates_find_closed(a, STAGE_STOP, &gate).verdict == GATE_WAIT;
+    const struct task_gate *gate;
+    return gates_find_closed(&a->view, STAGE_STOP, &gate).verdict == GATE_WAIT;
 }
 
 /* True when a suspension that Wherry can put off has to wait. */
@@ -822,50 +877,54 @@ static bool puts_off(struct agent *a, const struct ruling *ruling)
         return true; /* those that stop first must still reach it */
     if (ruling->is_urgent)
         return false;
-    if (a->phase != AGENT_RUN || a->stop.verdict != GATE_GO || a->hooks || agent_runs_once(a))
+    if (a->view.phase != AGENT_RUN || a->view.stop.verdict != GATE_GO || a->view.hooks ||
+        agent_runs_once(&a->view))
         return true;
     if (!reason_is_hold(ruling->reason))
         return false;
     /* The row must have the reason first, so that the next daemon knows why the run ended.
      * Otherwise a restart policy of "no" would keep the service stopped. */
     agent_say(a, TASK_RUNNING, ruling->reason, ruling->text);
-    return a->task.run != a->run || !reason_is_hold(reason_parse(a->task.reason));
+    return a->view.task.run != a->view.run || !reason_is_hold(reason_parse(a->view.task.reason));
 }
 
 /* True if the task may have requests that it is to finish before a stop. */
 static bool may_have_requests(const struct agent *a)
 {
-    const bool reached = a->task.addresses_n > 0 || a->task.network_task || a->spec.routes_n > 0;
-    return reached && !a->row_gone && !mode_is_job(a->spec.mode) && a->step == 0 &&
-           a->spec.drain_ms >= 0;
+    const bool reached =
+        a->view.task.addresses_n > 0 || a->view.task.network_task || a->view.spec.routes_n > 0;
+    return reached && !a->view.row_gone && !mode_is_job(a->view.spec.mode) && a->view.step == 0 &&
+           a->view.spec.drain_ms >= 0;
 }
 
 /* Ask the gates whether the run may go on, and begin to stop it if not. */
 static void judge_run(struct agent *a, int64_t now)
 {
-    if (!agent_is_running(a) || !a->has_netns) /* without that it was found ended */
+    if (!agent_is_running(&a->view) || !a->view.has_netns) /* without that it was found ended */
         return;
-    const struct ruling ruling = gates_judge_run(a);
-    const bool is_new = ruling_overrules(&ruling, &a->stop) && !puts_off(a, &ruling);
+    const struct ruling ruling = gates_judge_run(&a->view);
+    const bool is_new = ruling_overrules(&ruling, &a->view.stop) && !puts_off(a, &ruling);
     if (is_new)
-        a->stop = ruling;
-    a->stop.skips_hooks |= ruling.skips_hooks;
-    if (a->phase == AGENT_RUN && a->stop.verdict != GATE_GO) {
-        if (a->stop.verdict != GATE_KILL)
-            agent_say(a, TASK_RUNNING, a->stop.reason, a->stop.text);
-        if (reason_withdraws(a->stop.reason) && may_have_requests(a))
+        a->view.stop = ruling;
+    a->view.stop.skips_hooks |= ruling.skips_hooks;
+    if (a->view.phase == AGENT_RUN && a->view.stop.verdict != GATE_GO) {
+        if (a->view.stop.verdict != GATE_KILL)
+            agent_say(a, TASK_RUNNING, a->view.stop.reason, a->view.stop.text);
+        if (reason_withdraws(a->view.stop.reason) && may_have_requests(a))
             a->withdraw_ms = now + WITHDRAW_WAIT_MS;
-        a->phase = AGENT_DRAIN;
-        a->due_ms = now;
-    } else if (a->phase == AGENT_RUN && ruling.verdict == GATE_GO && reason_is_hold(a->reason) &&
-               (a->state == TASK_RUNNING || a->step != 0)) {
-        agent_say(a, TASK_RUNNING, a->note_reason, a->note); /* the hold was called off */
+        agent_phase_enter(a, AGENT_DRAIN);
+        a->view.due_ms = now;
+    } else if (a->view.phase == AGENT_RUN && ruling.verdict == GATE_GO &&
+               reason_is_hold(a->view.reason) &&
+               (a->view.state == TASK_RUNNING || a->view.step != 0)) {
+        say_running(a); /* the hold was called off */
     }
-    if (ruling.by_person && a->phase == AGENT_STOP) /* a second stop may have a shorter timeout */
-        a->due_ms = MIN(a->due_ms, now + agent_grace_ms(a));
+    if (ruling.by_person &&
+        a->view.phase == AGENT_STOP) /* a second stop may have a shorter timeout */
+        a->view.due_ms = MIN(a->view.due_ms, now + agent_grace_ms(&a->view));
     if (is_new && ruling.verdict == GATE_KILL) {
-        a->phase = AGENT_STOP;
-        a->due_ms = now;
+        agent_phase_enter(a, AGENT_STOP);
+        a->view.due_ms = now;
     }
 }
 
@@ -875,67 +934,68 @@ static int64_t drain_ms(const struct agent *a)
 {
     cleanup_of(service) struct service service = {0};
     if (!may_have_requests(a) ||
-        store_get(a->daemon->store, TABLE_SERVICE, a->task.service_id, &service) < 0 ||
-        service.removed || (service.stopped && a->spec.drain_ms > 0))
+        store_get(a->view.daemon->store, TABLE_SERVICE, a->view.task.service_id, &service) < 0 ||
+        service.removed || (service.stopped && a->view.spec.drain_ms > 0))
         return 0;
-    if (a->task.desired == DESIRED_END)
+    if (a->view.task.desired == DESIRED_END)
         return DRAIN_ASK_NODES;
     /* A halted task is still in the state, so no node stops sending to it. */
-    return a->spec.drain_ms ? a->spec.drain_ms : DRAIN_BLIND_MS;
+    return a->view.spec.drain_ms ? a->view.spec.drain_ms : DRAIN_BLIND_MS;
 }
 
 static void begin_end(struct agent *a, int64_t now)
 {
-    a->ending = true;
-    if (a->phase == AGENT_DRAIN || a->phase == AGENT_STOP) /* it is being stopped already */
+    a->view.ending = true;
+    if (a->view.phase == AGENT_DRAIN ||
+        a->view.phase == AGENT_STOP) /* it is being stopped already */
         return;
-    a->due_ms = 0;
-    if (a->phase != AGENT_RUN) {
-        a->phase = AGENT_REMOVE;
+    a->view.due_ms = 0;
+    if (a->view.phase != AGENT_RUN) {
+        agent_phase_enter(a, AGENT_REMOVE);
         return;
     }
     const int64_t drain = drain_ms(a);
-    a->phase = AGENT_DRAIN;
-    a->due_ms = now;
+    agent_phase_enter(a, AGENT_DRAIN);
+    a->view.due_ms = now;
     if (drain == DRAIN_ASK_NODES)
         task_drain_begin(a);
     else
-        a->due_ms += drain;
+        a->view.due_ms += drain;
 }
 
 /* Go on with what comes before the stop signal. Returns true when all of that is done. */
 static bool prepare_stop(struct agent *a, int64_t now)
 {
     /* Other nodes stop sending to it when they see its row. */
-    if (a->withdraw_ms != 0 && (!task_takes_requests(&a->task) || now >= a->withdraw_ms)) {
+    if (a->withdraw_ms != 0 && (!task_takes_requests(&a->view.task) || now >= a->withdraw_ms)) {
         a->withdraw_ms = 0;
-        a->due_ms = now;
+        a->view.due_ms = now;
         task_drain_begin(a);
     }
-    if (now < a->due_ms || !task_drain_step(a))
+    if (now < a->view.due_ms || !task_drain_step(a))
         return false;
     if (a->withdraw_ms != 0 || must_stop_later(a)) {
-        a->due_ms = now + STOP_POLL_MS;
+        a->view.due_ms = now + STOP_POLL_MS;
         return false;
     }
-    return hooks_pre_stop(a, agent_grace_ms(a));
+    return hooks_pre_stop(a, agent_grace_ms(&a->view));
 }
 
 static void step_drain(struct agent *a, int64_t now)
 {
-    if (a->stop.skips_hooks || prepare_stop(a, now)) {
-        a->phase = AGENT_STOP;
+    if (a->view.stop.skips_hooks || prepare_stop(a, now)) {
+        agent_phase_enter(a, AGENT_STOP);
         a->killed = false;
-        a->due_ms = clock_boot_ms() + agent_grace_ms(a);
+        a->view.due_ms = clock_boot_ms() + agent_grace_ms(&a->view);
         agent_run_signal(a);
-    } else if (!a->busy && now >= a->poll_ms) {
+    } else if (!a->view.busy && now >= a->poll_ms) {
         agent_look(a);
     }
 }
 
 static void step_stop(struct agent *a, int64_t now)
 {
-    if (now >= a->due_ms && !a->killed) {
+    if (now >= a->view.due_ms && !a->killed) {
         a->killed = true;
         agent_run_kill(a);
     } else if (now >= a->poll_ms) {
@@ -946,21 +1006,21 @@ static void step_stop(struct agent *a, int64_t now)
 void agent_on_signalled(struct agent *a, const struct err *err, const struct container_stop *stop)
 {
     if (err->code != 0 && err->code != ERR_NOTFOUND)
-        log_warn("node", "stop %s: %s", a->id, err->msg);
+        log_warn("node", "stop %s: %s", a->view.id, err->msg);
     a->signal = *stop;
     /* Whoever waits for the end is to know what for. */
-    int64_t left = a->due_ms - clock_boot_ms();
-    if (err->code == 0 && stop->unheard && a->ending && left > UNHEARD_SAID_MS) {
-        a->note_reason = REASON_STOP_SIGNAL_IGNORED;
-        snprintf(a->note, sizeof(a->note),
+    int64_t left = a->view.due_ms - clock_boot_ms();
+    if (err->code == 0 && stop->unheard && a->view.ending && left > UNHEARD_SAID_MS) {
+        a->view.note_reason = REASON_STOP_SIGNAL_IGNORED;
+        snprintf(a->view.note, sizeof(a->view.note),
                  "%s does not reach its process: it will be killed in %llds (%s)", stop->signal,
-                 (long long)(left + 500) / 1000, unheard_signal_advice(&a->spec));
-        agent_say(a, TASK_RUNNING, a->note_reason, a->note);
-    } else if (err->code == 0 && a->ending && left > GRACE_DEFAULT_MS) {
-        a->note_reason = REASON_STOPPING;
-        snprintf(a->note, sizeof(a->note), "waiting for it to exit, for up to %llds",
+                 (long long)(left + 500) / 1000, unheard_signal_advice(&a->view.spec));
+        say_running(a);
+    } else if (err->code == 0 && a->view.ending && left > GRACE_SAID_MS) {
+        a->view.note_reason = REASON_STOPPING;
+        snprintf(a->view.note, sizeof(a->view.note), "waiting for it to exit, for up to %llds",
                  (long long)(left + 500) / 1000);
-        agent_say(a, TASK_RUNNING, a->note_reason, a->note);
+        say_running(a);
     }
     agent_look(a);
 }
@@ -968,8 +1028,8 @@ void agent_on_signalled(struct agent *a, const struct err *err, const struct con
 void agent_on_killed(struct agent *a, const struct err *err)
 {
     if (err->code != 0) {
-        log_warn("node", "kill %s: %s", a->id, err->msg);
-        a->due_ms = clock_boot_ms() + RETRY_FIRST_MS;
+        log_warn("node", "kill %s: %s", a->view.id, err->msg);
+        a->view.due_ms = clock_boot_ms() + RETRY_FIRST_MS;
         a->killed = false;
     }
     agent_look(a);
@@ -978,19 +1038,20 @@ void agent_on_killed(struct agent *a, const struct err *err)
 void agent_on_removed(struct agent *a, const struct err *err)
 {
     if (err->code != 0) {
-        log_warn("node", "remove %s: %s", a->id, err->msg);
-        a->due_ms = clock_boot_ms() + backoff_ms(a, RETRY_FIRST_MS, a->failures++, RETRY_MAX_MS);
-        if (!task_is_terminal(a->state))
-            agent_say(a, a->state, reason_of_err(err), err->msg);
+        log_warn("node", "remove %s: %s", a->view.id, err->msg);
+        a->view.due_ms =
+            clock_boot_ms() + backoff_ms(a, RETRY_FIRST_MS, a->view.failures++, RETRY_MAX_MS);
+        if (!task_is_terminal(a->view.state))
+            agent_say(a, a->view.state, reason_of_err(err), err->msg);
         return;
     }
-    a->phase = AGENT_GONE;
-    a->due_ms = 0;
-    a->health = HEALTH_NONE;
+    agent_phase_enter(a, AGENT_GONE);
+    a->view.due_ms = 0;
+    health_end(&a->health);
     a->owner->on_removed(a);
-    a->has_netns = false;
-    if (!task_is_terminal(a->state))
-        agent_say(a, TASK_ENDED, a->last_words_reason, a->last_words);
+    a->view.has_netns = false;
+    if (!task_is_terminal(a->view.state))
+        agent_say(a, TASK_ENDED, a->view.last_words_reason, a->view.last_words);
 }
 
 /* --- a container that is here already --------------------------------------------------------- */
@@ -998,75 +1059,80 @@ void agent_on_removed(struct agent *a, const struct err *err)
 /* Continue a stop that an earlier daemon began. agent_step() says whether the task ends too. */
 static void adopt_stop(struct agent *a, const struct container_state *state)
 {
-    const bool is_held = reason_is_hold(a->reason) || a->reason == REASON_DISK_QUOTA;
+    const bool is_held = reason_is_hold(a->view.reason) || a->view.reason == REASON_DISK_QUOTA;
     if (is_held && (state->status != CONTAINER_RUNNING || state->stop_due_ms != 0)) {
-        a->stop = ruling_of(GATE_SUSPEND, a->reason, "%s", a->message);
-        a->stop.is_urgent = a->reason == REASON_DISK_QUOTA;
+        a->view.stop = ruling_of(GATE_SUSPEND, a->view.reason, "%s", a->view.message);
+        a->view.stop.is_urgent = a->view.reason == REASON_DISK_QUOTA;
     } else if (state->stop_due_ms != 0) {
-        a->stop = ruling_of(GATE_RESTART, REASON_STOPPING, "it was being stopped for a restart");
+        a->view.stop =
+            ruling_of(GATE_RESTART, REASON_STOPPING, "it was being stopped for a restart");
     } else {
         return;
     }
-    a->phase = AGENT_STOP;
-    a->due_ms = state->stop_due_ms ?: clock_boot_ms() + agent_grace_ms(a);
+    agent_phase_enter(a, AGENT_STOP);
+    a->view.due_ms = state->stop_due_ms ?: clock_boot_ms() + agent_grace_ms(&a->view);
 }
 
-static void adopt_running(struct agent *a)
+static void adopt_running(struct agent *a, bool skips_hooks)
 {
-    const bool unhealthy = a->task.health == HEALTH_UNHEALTHY && a->task.run == a->run;
-    a->has_netns = true;
-    if (a->step != 0) {
+    const bool unhealthy =
+        a->view.task.health == HEALTH_UNHEALTHY && a->view.task.run == a->view.run;
+    a->view.has_netns = true;
+    if (a->view.step != 0) {
         agent_steps_on_started(a);
         return;
     }
-    if (a->task.state != TASK_RUNNING || a->task.run != a->run)
-        listening_begin(a);
-    health_begin(a);
-    if (a->task.health == HEALTH_HEALTHY && !sleep_is_hidden(a))
-        a->health = HEALTH_HEALTHY; /* until a check says otherwise */
-    if ((a->task.state != TASK_RUNNING || a->task.health == HEALTH_STARTING) &&
-        !live_move_is_under_way(&a->task.live))
+    if (a->view.task.state != TASK_RUNNING || a->view.task.run != a->view.run)
+        listening_begin(&a->health);
+    health_begin(&a->health);
+    if (a->view.task.health == HEALTH_HEALTHY && !is_hidden(a))
+        health_adopt(&a->health);
+    if ((a->view.task.state != TASK_RUNNING || a->view.task.health == HEALTH_STARTING) &&
+        !skips_hooks)
         hooks_begin(a);
     if (unhealthy)
-        a->health = HEALTH_UNHEALTHY;
-    if (a->stop.verdict != GATE_SUSPEND)
+        health_adopt(&a->health);
+    if (a->view.stop.verdict != GATE_SUSPEND)
         agent_say(a, TASK_RUNNING, REASON_UNHEALTHY,
-                  unhealthy ? str_or_empty(a->task.message) : "");
-    gates_on_running(a);
+                  unhealthy ? str_or_empty(a->view.task.message) : "");
+    agent_gates_tell(a, ON_RUNNING);
 }
 
 void agent_adopt(struct agent *a, const struct container_state *state)
 {
     a->known = true;
     if (!state) {
-        if (task_is_terminal(a->state))
-            a->phase = a->task.desired == DESIRED_END ? AGENT_GONE : AGENT_DONE;
+        if (task_is_terminal(a->view.state))
+            agent_phase_enter(a, a->view.task.desired == DESIRED_END ? AGENT_GONE : AGENT_DONE);
         return;
     }
     /* They may have changed meanwhile. */
-    a->files_due = a->spec.configs_n + a->spec.secrets_n > 0 || task_files_are_live(&a->spec) ||
-                   docker_socket_is_wanted(&a->spec);
-    live_gate_on_state(a, state);
-    a->step = state->step;
-    a->ready &= state->run <= a->run && state->status != CONTAINER_RUNNING;
-    if (state->run > a->run)
-        a->run = state->run;
-    a->has_lasted = a->run > a->task.attempts + 1;
-    a->attempts = reported_attempts(a);
-    if (task_is_terminal(a->state)) {
-        a->phase = AGENT_DONE;
-    } else if (sleep_adopt(a, state)) {
+    a->view.files_due = a->view.spec.configs_n + a->view.spec.secrets_n > 0 ||
+                        task_files_are_live(&a->view.spec) ||
+                        docker_socket_is_wanted(&a->view.spec);
+    a->view.step = state->step;
+    a->view.ready &= state->run <= a->view.run && state->status != CONTAINER_RUNNING;
+    if (state->run > a->view.run)
+        a->view.run = state->run;
+    a->has_lasted = a->view.run > a->view.task.attempts + 1;
+    a->view.attempts = reported_attempts(a);
+    const struct ruling ruling = agent_gates_on_adopted(a, state);
+    if (task_is_terminal(a->view.state)) {
+        agent_phase_enter(a, AGENT_DONE);
+    } else if (ruling.verdict == GATE_SUSPEND) {
+        ino_t inode;
+        a->view.has_netns = netns_inode(a->view.netns, &inode, &(struct err){0}) == 0;
         suspend(a);
-    } else if (state->status == CONTAINER_CREATED || a->ready) {
-        a->phase = AGENT_FETCH;
+    } else if (state->status == CONTAINER_CREATED || a->view.ready) {
+        agent_phase_enter(a, AGENT_FETCH);
     } else {
         /* Running or ended: the next look tells. */
-        a->phase = AGENT_RUN;
-        a->started_ms = clock_boot_ms();
-        a->poll_ms = a->started_ms;
+        agent_phase_enter(a, AGENT_RUN);
+        a->view.started_ms = clock_boot_ms();
+        a->poll_ms = a->view.started_ms;
         adopt_stop(a, state);
         if (state->status == CONTAINER_RUNNING)
-            adopt_running(a);
+            adopt_running(a, ruling.skips_hooks);
     }
 }
 
@@ -1074,17 +1140,17 @@ void agent_adopt(struct agent *a, const struct container_state *state)
 
 static bool pauses_checks(const struct agent *a)
 {
-    return sleep_pauses_checks(a) || live_gate_pauses_checks(a);
+    return gates_have_trait(&a->view, TRAIT_UNCHECKED);
 }
 
 /* Begin the job that this phase asks for. */
 static void step_work(struct agent *a, int64_t now)
 {
-    switch (a->phase) {
+    switch (a->view.phase) {
     case AGENT_FETCH:
         if (waits_at(a, STAGE_FETCH))
             break;
-        if (!agent_waits_for_storage(a))
+        if (!agent_waits_for_storage(&a->view))
             agent_say(a, TASK_FETCHING, REASON_NONE, "");
         agent_run_fetch(a);
         break;
@@ -1092,7 +1158,7 @@ static void step_work(struct agent *a, int64_t now)
         if (waits_at(a, STAGE_CREATE))
             break;
         agent_say(a, TASK_CREATING, REASON_NONE, "");
-        slot_gate_reset(a);
+        agent_gates_tell(a, ON_CREATE);
         agent_run_create(a);
         break;
     case AGENT_START:
@@ -1109,8 +1175,8 @@ static void step_work(struct agent *a, int64_t now)
         break;
     case AGENT_REMOVE:
         if (waits_at(a, STAGE_REMOVE))
-            a->due_ms = now + STOP_POLL_MS;
-        else if (now >= a->due_ms)
+            a->view.due_ms = now + STOP_POLL_MS;
+        else if (now >= a->view.due_ms)
             a->owner->remove(a);
         break;
     case AGENT_NETWORK:
@@ -1124,47 +1190,53 @@ static void step_work(struct agent *a, int64_t now)
 
 void agent_step(struct agent *a)
 {
-    if (a->busy || !a->known || a->daemon->stopping)
+    if (a->view.busy || !a->known || a->view.daemon->stopping)
         return;
     const int64_t now = clock_boot_ms();
     if (a->quiet_ms != 0 && now >= a->quiet_ms) {
         a->quiet_ms = 0;
         report(a);
     }
-    gates_step(a);
-    if (a->busy)
+    if (a->owner->on_step)
+        a->owner->on_step(a);
+    agent_gates_tell(a, ON_STEP);
+    if (a->view.busy)
         return;
-    if (agent_should_end(a) && !a->ending && a->phase != AGENT_GONE && !sleep_delays_end(a))
+    if (agent_should_end(&a->view) && !a->view.ending && a->view.phase != AGENT_GONE &&
+        !gates_have_trait(&a->view, TRAIT_NEEDED))
         begin_end(a, now);
     judge_run(a, now);
-    if (a->phase == AGENT_DELAY && (now >= a->due_ms || gates_judge_run(a).by_person)) {
-        a->due_ms = 0;
-        a->phase = a->has_netns ? AGENT_START : AGENT_CREATE;
+    if (a->view.phase == AGENT_DELAY &&
+        (now >= a->view.due_ms || gates_judge_run(&a->view).by_person)) {
+        a->view.due_ms = 0;
+        agent_phase_enter(a, a->view.has_netns ? AGENT_START : AGENT_CREATE);
     }
-    if (a->phase == AGENT_RETRY)
+    if (a->view.phase == AGENT_RETRY)
         step_retry(a, now);
-    if (a->owner->creates_container && a->phase < AGENT_START) {
-        a->phase = AGENT_START;
-        a->has_netns = true;
+    if (a->owner->creates_container && a->view.phase < AGENT_START) {
+        agent_phase_enter(a, AGENT_START);
+        a->view.has_netns = true;
     }
     step_work(a, now);
-    if (a->phase == AGENT_RUN && a->step == 0 && !pauses_checks(a) && hooks_post_start(a))
-        health_step(a);
+    if (a->view.phase == AGENT_RUN && a->view.step == 0 && !pauses_checks(a) && hooks_post_start(a))
+        health_step(&a->health);
     report_problem(a);
+    a->gates_due_ms = gates_due_ms(&a->view);
     a->owner->on_stepped(a);
 }
 
 int64_t agent_due_ms(const struct agent *a)
 {
-    int64_t due = a->due_ms;
-    if (a->busy)
+    int64_t due = a->view.due_ms;
+    if (a->view.busy)
         return 0;
-    if (agent_is_running(a) && (due == 0 || a->poll_ms < due || a->killed))
+    if (agent_is_running(&a->view) && (due == 0 || a->poll_ms < due || a->killed))
         due = a->poll_ms;
-    const int64_t check_ms = health_due_ms(a);
-    if (a->phase == AGENT_RUN && check_ms && !a->checking && !pauses_checks(a) && check_ms < due)
+    const int64_t check_ms = a->view.hooks ? a->hooks_due_ms : health_due_ms(&a->health);
+    if (a->view.phase == AGENT_RUN && check_ms && check_ms < due && !a->health.view.is_checking &&
+        !pauses_checks(a))
         due = check_ms;
-    if (a->live.retry_ms != 0 && (due == 0 || a->live.retry_ms < due))
-        due = a->live.retry_ms;
+    if (a->gates_due_ms != 0 && (due == 0 || a->gates_due_ms < due))
+        due = a->gates_due_ms;
     return due;
 }

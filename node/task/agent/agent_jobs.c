@@ -9,15 +9,20 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/security/trust/contents.h"
-#include "node/task/agent/agent.h"
 #include "node/task/agent/agent_init_containers.h"
+#include "node/task/agent/agent_private.h"
 #include "node/task/agent/kubelet_additions.h"
 #include "node/task/agent/task_init_and_scratch.h"
 #include "node/task/agent/task_to_container_spec.h"
 #include "node/task/agent/task_variables.h"
+#include "node/task/container_poll.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/docker_socket.h"
+#include "node/task/gates/init_gate.h"
+#include "node/task/gates/lease_gate.h"
 #include "node/task/health/image_healthcheck.h"
+#include "node/task/health/inherited_ports.h"
+#include "node/task/health/track_listening_ports.h"
 #include "node/task/history/task_history.h"
 #include "node/task/quota/quota_keeper.h"
 #include "node/task/reconcile.h"
@@ -25,6 +30,7 @@
 #include "node/task/storage/kept_files.h"
 #include "node/task/storage/project_file_mounts.h"
 #include "node/task/storage/replica_volumes.h"
+#include "node/task/storage/slot_data_gate.h"
 #include "node/task/storage/task_data_loss_check.h"
 #include "node/task/storage/watch_project_files.h"
 #include "runtime/container/inspect/inspect.h"
@@ -55,7 +61,7 @@
 struct agent_job {
     struct agent *agent;
     struct runtime *runtime;
-    char id[sizeof(((struct agent *)0)->id)];
+    char id[AGENT_ID_BYTES];
     char *netns;
     bool shares; /* … which is another task's */
     int64_t partner_task;
@@ -126,12 +132,12 @@ static void on_done(void *arg)
 {
     struct agent_job *job = arg;
     struct agent *a = job->agent;
-    a->busy = false;
+    a->view.busy = false;
     a->fetching = NULL;
-    if (!a->daemon->stopping)
+    if (!a->view.daemon->stopping)
         job->done(job);
     free_job(job);
-    if (!a->daemon->stopping)
+    if (!a->view.daemon->stopping)
         agent_step(a);
 }
 
@@ -162,10 +168,10 @@ static void read_written_files(struct agent_job *job, const struct daemon *d)
 }
 
 /* A companion is part of the replica whose network it shares. */
-static void read_replica(struct agent_job *job, const struct agent *a)
+static void read_replica(struct agent_job *job, const struct agent_view *a)
 {
-    const struct agent *host = agent_host(a);
-    const struct agent *owner = host && !spec_is_standalone(&a->spec) ? host : a;
+    const struct agent_view *host = agent_host(a);
+    const struct agent_view *owner = host && !spec_is_standalone(&a->spec) ? host : a;
     /* Not for every partner: a companion of an earlier release may store data by its hostname. */
     const bool is_pod = owner->spec.stateful.on || owner->spec.domains_n > 0;
     const bool is_named = is_pod && !*str_or_empty(a->spec.hostname);
@@ -187,39 +193,41 @@ static bool on_progress(void *arg, const char *text);
 
 static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job *), bool spec)
 {
-    check(!a->busy);
+    check(!a->view.busy);
     struct agent_job *job = mem_alloc(1, sizeof(*job));
     job->agent = a;
-    job->runtime = a->daemon->runtime;
-    memcpy(job->id, a->id, sizeof(job->id));
-    job->netns = str_copy(a->netns);
-    job->shares = a->task.network_task != 0;
-    job->partner_task = a->task.partner_task;
-    job->run_dir = str_copy(a->daemon->run_dir);
-    job->run = a->run;
-    job->restores = live_gate_restores(a);
+    job->runtime = a->view.daemon->runtime;
+    memcpy(job->id, a->view.id, sizeof(job->id));
+    job->netns = str_copy(a->view.netns);
+    job->shares = a->view.task.network_task != 0;
+    job->partner_task = a->view.task.partner_task;
+    job->run_dir = str_copy(a->view.daemon->run_dir);
+    job->run = a->view.run;
+    job->restores = gates_have_trait(&a->view, TRAIT_RESUMES);
     job->done = done;
-    job->giving_up = &a->daemon->giving_up;
-    job->deadline_ms = a->deadline_ms;
-    job->due_ms = a->due_ms;
-    job->grace_ms = agent_grace_ms(a);
+    job->giving_up = &a->view.daemon->giving_up;
+    job->deadline_ms = lease_gate_deadline_ms(&a->view);
+    job->due_ms = a->view.due_ms;
+    job->grace_ms = agent_grace_ms(&a->view);
     if (spec) {
-        job->quota_group = quota_group_of(a);
-        record_copy(&spec_type, &a->spec, &job->spec);
-        read_volumes(job, a->daemon->store);
-        task_storage_read(a->daemon, &a->spec, a->task.run > 0, agent_waits_for_storage(a),
-                          &job->storage);
-        job->stack = str_copy(str_or_empty(a->task.stack));
-        if (a->phase == AGENT_CREATE || (a->phase == AGENT_START && a->spec.pre_start_n > 0))
-            service_variables_add(a->daemon->store, job->stack, &job->spec);
+        job->quota_group = quota_group_of(&a->view);
+        record_copy(&spec_type, &a->view.spec, &job->spec);
+        read_volumes(job, a->view.daemon->store);
+        task_storage_read(a->view.daemon, &a->view.spec, a->view.task.run > 0,
+                          agent_waits_for_storage(&a->view), &job->storage);
+        job->stack = str_copy(str_or_empty(a->view.task.stack));
+        if (a->view.phase == AGENT_CREATE ||
+            (a->view.phase == AGENT_START && a->view.spec.pre_start_n > 0))
+            service_variables_add(a->view.daemon->store, job->stack, &job->spec);
         for (size_t i = 0; i < job->spec.mounts_n && job->service.id == 0; i++)
             if (mount_travels(&job->spec.mounts[i]))
-                store_get(a->daemon->store, TABLE_SERVICE, a->task.service_id, &job->service);
-        read_written_files(job, a->daemon);
-        job->owner = slot_owner_of(&a->task, &a->spec);
+                store_get(a->view.daemon->store, TABLE_SERVICE, a->view.task.service_id,
+                          &job->service);
+        read_written_files(job, a->view.daemon);
+        job->owner = slot_owner_of(&a->view.task, &a->view.spec);
         job->beside = (struct task_files){.runtime = job->runtime,
                                           .service = &job->service,
-                                          .node_id = a->daemon->id,
+                                          .node_id = a->view.daemon->id,
                                           .stack = job->stack,
                                           .id = job->id,
                                           .spec = &job->spec,
@@ -227,28 +235,29 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
                                           .written = job->written,
                                           .progress = on_progress,
                                           .arg = job};
-        const struct agent *host = agent_host(a);
+        const struct agent_view *host = agent_host(&a->view);
         if (host)
             task_pod_follow_scratch(&job->spec, &host->spec);
-        job->skips_shared = a->skips_shared;
-        const struct task *task = host ? &host->task : &a->task;
+        job->skips_shared = a->view.phase == AGENT_START && init_gate_skips_shared(&a->view);
+        const struct task *task = host ? &host->task : &a->view.task;
         if (task->addresses_n > 0)
             job->address = str_copy(task->addresses[0].address);
         char ip[INET_ADDRSTRLEN];
         /* Every container has IPv4, also on a node that has none. */
-        const struct in_addr node =
-            a->daemon->ip.s_addr ? a->daemon->ip : netname_peer_hop((uint32_t)a->daemon->id);
+        const struct in_addr node = a->view.daemon->ip.s_addr
+                                        ? a->view.daemon->ip
+                                        : netname_peer_hop((uint32_t)a->view.daemon->id);
         inet_ntop(AF_INET, &node, ip, sizeof(ip));
         job->node_address = str_copy(ip);
-        read_replica(job, a);
+        read_replica(job, &a->view);
     }
-    a->busy = true;
+    a->view.busy = true;
     return job;
 }
 
 static void run(struct agent *a, void (*work)(void *), void (*done)(struct agent_job *), bool spec)
 {
-    daemon_job(a->daemon, POOL_GENERAL, work, on_done, new_job(a, done, spec));
+    daemon_job(a->view.daemon, POOL_GENERAL, work, on_done, new_job(a, done, spec));
 }
 
 /* --- fetch ----------------------------------------------------------------------------------- */
@@ -369,12 +378,11 @@ void agent_run_fetch(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_fetch, true);
     a->fetching = job;
-    daemon_job(a->daemon, POOL_IMAGES, work_fetch, on_done, job);
+    daemon_job(a->view.daemon, POOL_IMAGES, work_fetch, on_done, job);
 }
 
 void agent_cancel_fetch(struct agent *a)
 {
-    slot_gate_cancel(a);
     if (a->fetching)
         atomic_store(&a->fetching->cancelled, true);
 }
@@ -591,9 +599,9 @@ static void work_failed(void *arg)
 void agent_run_create(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_create, true);
-    task_history_describe(a, &job->earlier);
-    bool opened = contents_of(a->daemon, &a->spec, &job->files, &job->err) == 0;
-    daemon_job(a->daemon, POOL_GENERAL, opened ? work_create : work_failed, on_done, job);
+    task_history_describe(&a->view, &job->earlier);
+    bool opened = contents_of(a->view.daemon, &a->view.spec, &job->files, &job->err) == 0;
+    daemon_job(a->view.daemon, POOL_GENERAL, opened ? work_create : work_failed, on_done, job);
 }
 
 /* --- another content of its files ------------------------------------------------------------ */
@@ -614,15 +622,15 @@ static void work_files(void *arg)
 
 static void done_files(struct agent_job *job)
 {
-    watch_files_on_start(job->agent); /* they may be new ones */
+    watch_files_on_start(&job->agent->view); /* they may be new ones */
     agent_on_filed(job->agent, &job->err);
 }
 
 void agent_run_files(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_files, true);
-    bool opened = contents_of(a->daemon, &a->spec, &job->files, &job->err) == 0;
-    daemon_job(a->daemon, POOL_GENERAL, opened ? work_files : work_failed, on_done, job);
+    bool opened = contents_of(a->view.daemon, &a->view.spec, &job->files, &job->err) == 0;
+    daemon_job(a->view.daemon, POOL_GENERAL, opened ? work_files : work_failed, on_done, job);
 }
 
 /* --- start, stop, remove --------------------------------------------------------------------- */
@@ -682,15 +690,15 @@ static void work_start(void *arg)
 static void done_start(struct agent_job *job)
 {
     if (job->err.code != 0) {
-        struct secret_mask *mask = secret_mask_new(job->agent->daemon, &job->agent->spec);
+        struct secret_mask *mask = secret_mask_new(job->agent->view.daemon, &job->agent->view.spec);
         secret_mask_error(mask, &job->err);
         secret_mask_free(mask);
     }
-    job->agent->step = job->step;
+    job->agent->view.step = job->step;
     if (job->step != 0 && job->err.code != 0)
         agent_steps_describe(job->agent, job->err.msg, sizeof(job->err.msg));
-    health_learn(job->agent, &job->spec.health);
-    watch_files_on_start(job->agent);
+    health_learn(&job->agent->health, &job->spec.health);
+    watch_files_on_start(&job->agent->view);
     agent_on_started(job->agent, &job->err);
 }
 
@@ -698,7 +706,7 @@ static void done_start(struct agent_job *job)
  * Its deadline is written here, because the lease is renewed while the job waits. */
 static void run_boot(struct agent *a)
 {
-    struct daemon *d = a->daemon;
+    struct daemon *d = a->view.daemon;
     struct agent_job *job = new_job(a, done_start, true);
     int rv = container_set_deadline(job->runtime, job->id, job->deadline_ms, &job->err);
     daemon_job(d, POOL_BOOTS, rv == 0 ? work_start : work_failed, on_done, job);
@@ -706,7 +714,7 @@ static void run_boot(struct agent *a)
 
 void agent_run_start(struct agent *a)
 {
-    if (options_have_vm(&a->spec.options) || live_gate_restores(a))
+    if (options_have_vm(&a->view.spec.options) || gates_have_trait(&a->view, TRAIT_RESUMES))
         run_boot(a);
     else
         run(a, work_start, done_start, true);
@@ -749,7 +757,7 @@ void agent_run_limits(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_limits, true);
     job->limits = a->limits_due;
-    daemon_job(a->daemon, POOL_GENERAL, work_limits, on_done, job);
+    daemon_job(a->view.daemon, POOL_GENERAL, work_limits, on_done, job);
 }
 
 static void work_kill(void *arg)
@@ -793,17 +801,76 @@ static void work_remove(void *arg)
 
 static void done_remove(struct agent_job *job)
 {
-    task_history_finish(job->agent->daemon, &job->earlier);
-    kept_files_finish(job->agent->daemon, &job->kept);
-    watch_files_on_removed(job->agent);
+    task_history_finish(job->agent->view.daemon, &job->earlier);
+    kept_files_finish(job->agent->view.daemon, &job->kept);
+    watch_files_on_removed(&job->agent->view);
     agent_on_removed(job->agent, &job->err);
 }
 
 void agent_run_remove(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_remove, true);
-    job->may_be_legacy = job->owner.kept && a->run > 0 && (!a->slot.known || a->slot.mounts.legacy);
-    task_history_begin(a, &job->earlier);
-    kept_files_begin(a, &job->kept);
-    daemon_job(a->daemon, POOL_GENERAL, work_remove, on_done, job);
+    job->may_be_legacy = job->owner.kept && a->view.run > 0 && slot_gate_may_be_legacy(&a->view);
+    task_history_begin(&a->view, &job->earlier);
+    kept_files_begin(&a->view, &job->kept);
+    daemon_job(a->view.daemon, POOL_GENERAL, work_remove, on_done, job);
+}
+
+/* --- polls ------------------------------------------------------------------------------------ */
+
+static void done_look(const struct container_look *look)
+{
+    struct agent *a = look->arg;
+    const bool runs = look->err.code == 0 && look->state.status == CONTAINER_RUNNING;
+    a->view.busy = false;
+    if (a->view.daemon->stopping)
+        return;
+    if (runs && look->ports)
+        listening_on_checked(&a->health, look->ports);
+    if (runs && look->sockets)
+        inherited_ports_on_read(&a->health, look->sockets);
+    agent_on_looked(a, &look->err, &look->state);
+    agent_step(a);
+}
+
+void agent_run_look(struct agent *a)
+{
+    struct container_look look = {.id = a->view.id, .done = done_look, .arg = a};
+    check(!a->view.busy);
+    a->view.busy = true;
+    look.ports = listening_check_new(&a->health);
+    look.sockets = inherited_ports_question(&a->health);
+    container_poll_add(a->view.daemon->task->looks, &look);
+}
+
+/* --- jobs of gates, hooks and owners ---------------------------------------------------------- */
+
+struct other_job {
+    struct agent *agent;
+    job_work_cb work;
+    job_done_cb done;
+    void *arg;
+};
+
+static void work_other(void *arg)
+{
+    const struct other_job *job = arg;
+    job->work(job->arg);
+}
+
+static void done_other(void *arg)
+{
+    cleanup_free struct other_job *job = arg;
+    job->agent->view.busy = false;
+    job->done(job->arg);
+    agent_step(job->agent);
+}
+
+void agent_run_job(struct agent *a, enum job_pool pool, job_work_cb work, job_done_cb done,
+                   void *arg)
+{
+    const struct other_job job = {.agent = a, .work = work, .done = done, .arg = arg};
+    check(!a->view.busy);
+    a->view.busy = true;
+    daemon_job(a->view.daemon, pool, work_other, done_other, mem_copy(&job, sizeof(job)));
 }

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/reason.h"
-#include "node/task/agent/agent.h"
 #include "node/task/agent/agent_init_containers.h"
+#include "node/task/agent/agent_private.h"
 #include "node/task/quota/quota_keeper.h"
 
 #include <signal.h>
@@ -20,15 +20,15 @@ enum {
 static void say_killed(const struct agent *a, char *out, size_t size)
 {
     cleanup_free char *unheard =
-        str_printf(", which does not reach its process (%s)", unheard_signal_advice(&a->spec));
-    int64_t grace = agent_grace_ms(a);
+        str_printf(", which does not reach its process (%s)", unheard_signal_advice(&a->view.spec));
+    int64_t grace = agent_grace_ms(&a->view);
     snprintf(out, size, "killed: did not exit within %lld%s of %s%s",
              (long long)(grace % 1000 ? grace : grace / 1000), grace % 1000 ? "ms" : "s",
              *a->signal.signal ? a->signal.signal : "its stop signal",
              a->signal.unheard ? unheard : "");
-    if (a->task_id != 0)
-        log_info("node", "%s.%s.%lld (%s): %s", str_or_empty(a->task.stack),
-                 str_or_empty(a->task.service), (long long)a->task.slot, a->id, out);
+    if (a->view.task_id != 0)
+        log_info("node", "%s.%s.%lld (%s): %s", str_or_empty(a->view.task.stack),
+                 str_or_empty(a->view.task.service), (long long)a->view.task.slot, a->view.id, out);
 }
 
 /* What an exit code usually means, as shells have it; "" when it may be anything. */
@@ -60,12 +60,12 @@ struct run_end run_end_of(const struct agent *a, const struct container_state *s
                           .ran_ms = is_timed ? state->finished_ms - state->started_ms : INT64_MAX,
                           .rebooted = state && state->rebooted,
                           .reason = REASON_EXITED};
-    if (end.rebooted && a->stop.reason != REASON_NODE_SHUTTING_DOWN) {
+    if (end.rebooted && a->view.stop.reason != REASON_NODE_SHUTTING_DOWN) {
         end.exit_code = EXIT_UNKNOWN; /* its exit code only tells how it took the signal */
         end.reason = REASON_NODE_RESTARTED;
         str_fill(end.message, sizeof(end.message), "its node was rebooted");
-    } else if (a->phase == AGENT_STOP && a->killed && a->stop.verdict != GATE_KILL &&
-               a->spec.solo.grace_ms >= 0 && a->task.stop_grace_ms >= 0) {
+    } else if (a->view.phase == AGENT_STOP && a->killed && a->view.stop.verdict != GATE_KILL &&
+               a->view.spec.solo.grace_ms >= 0 && a->view.task.stop_grace_ms >= 0) {
         end.reason = REASON_STOP_TIMEOUT;
         say_killed(a, end.message, sizeof(end.message));
     } else if (!exited) {
@@ -74,13 +74,13 @@ struct run_end run_end_of(const struct agent *a, const struct container_state *s
     } else if (state->oom_killed) {
         char limit[160];
         end.reason = REASON_OUT_OF_MEMORY;
-        quota_name_memory_limit(a, limit, sizeof(limit));
+        quota_name_memory_limit(&a->view, limit, sizeof(limit));
         snprintf(end.message, sizeof(end.message), "killed: out of memory (%s)", limit);
     } else if (end.exit_code != 0) {
         snprintf(end.message, sizeof(end.message), "exited with code %lld%s",
                  (long long)end.exit_code, meaning_of(end.exit_code));
     }
-    if (a->step != 0 && !a->ending) {
+    if (a->view.step != 0 && !a->view.ending) {
         agent_steps_describe(a, end.message, sizeof(end.message));
         end.reason = REASON_PRE_START_FAILED;
         end.exit_code = end.exit_code ?: EXIT_UNHEALTHY; /* or a job would count as complete */
@@ -100,16 +100,16 @@ struct run_end run_end_of_failed_start(const struct err *err)
 
 bool run_end_precedes_stop(const struct agent *a)
 {
-    const bool has_heard = a->phase == AGENT_STOP && *a->signal.signal && !a->signal.unheard;
-    const bool is_untouched = a->stop.verdict == GATE_SUSPEND
-                                  ? a->phase == AGENT_DRAIN && !a->hooks
-                                  : a->stop.verdict == GATE_GO && !has_heard;
-    return is_untouched && agent_runs_once(a);
+    const bool has_heard = a->view.phase == AGENT_STOP && *a->signal.signal && !a->signal.unheard;
+    const bool is_untouched = a->view.stop.verdict == GATE_SUSPEND
+                                  ? a->view.phase == AGENT_DRAIN && !a->view.hooks
+                                  : a->view.stop.verdict == GATE_GO && !has_heard;
+    return is_untouched && agent_runs_once(&a->view);
 }
 
 bool run_end_completes_work(const struct agent *a, const struct run_end *end)
 {
-    return end->exit_code == 0 && a->step == 0 && !spec_is_standalone(&a->spec) &&
+    return end->exit_code == 0 && a->view.step == 0 && !spec_is_standalone(&a->view.spec) &&
            run_end_precedes_stop(a);
 }
 

@@ -7,7 +7,7 @@
 #include "base/time/clock.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_private.h"
 #include "node/task/secret_mask.h"
 #include "runtime/container/exec/attach.h"
 #include "runtime/container/exec/exec.h"
@@ -76,23 +76,22 @@ static void done_start(void *arg)
 {
     struct start_job *job = arg;
     struct agent *a = job->agent;
-    *a->hooks = (struct hooks){
-        .end_ms = a->hooks->end_ms, .begun = a->hooks->begun + 1, .fd = job->fd, .err = job->err};
+    *a->view.hooks = (struct hooks){.end_ms = a->view.hooks->end_ms,
+                                    .begun = a->view.hooks->begun + 1,
+                                    .fd = job->fd,
+                                    .err = job->err};
     record_release(&hook_spec_type, &job->hook);
     free(job);
-    a->busy = false;
-    agent_step(a);
 }
 
 static void start(struct agent *a, const struct hook_spec *hook)
 {
     struct start_job *job = mem_alloc(1, sizeof(*job));
-    *job = (struct start_job){.agent = a, .runtime = a->daemon->runtime, .fd = -1};
-    memcpy(job->id, a->id, sizeof(job->id));
+    *job = (struct start_job){.agent = a, .runtime = a->view.daemon->runtime, .fd = -1};
+    memcpy(job->id, a->view.id, sizeof(job->id));
     record_copy(&hook_spec_type, hook, &job->hook);
-    job->resumes = a->hooks->end_ms != 0;
-    a->busy = true;
-    daemon_job(a->daemon, POOL_GENERAL, work_start, done_start, job);
+    job->resumes = a->view.hooks->end_ms != 0;
+    agent_run_job(a, POOL_GENERAL, work_start, done_start, job);
 }
 
 static void hang_up(struct hooks *h)
@@ -114,8 +113,8 @@ static void take_output(struct hooks *h, struct shim_message *m)
 
 static void note_failure(struct agent *a, int code)
 {
-    struct hooks *h = a->hooks;
-    struct secret_mask *mask = secret_mask_new(a->daemon, &a->spec);
+    struct hooks *h = a->view.hooks;
+    struct secret_mask *mask = secret_mask_new(a->view.daemon, &a->view.spec);
     cleanup_free char *said = secret_mask_line(mask, &h->lines[h->lines[1].len > 0]);
     secret_mask_free(mask);
     err_set(&h->err, ERR_FAILED, "exited with code %d%s%.79s", code, *said ? ": " : "", said);
@@ -124,7 +123,7 @@ static void note_failure(struct agent *a, int code)
 /* Read what the shim has to say; at the command's end let go of it. */
 static void follow(struct agent *a)
 {
-    struct hooks *h = a->hooks;
+    struct hooks *h = a->view.hooks;
     unsigned char packet[SHIM_MESSAGE_MAX + 1];
     struct shim_message m;
     for (int i = 0; i < MESSAGES_MAX && h->fd >= 0; i++) {
@@ -147,7 +146,7 @@ static void follow(struct agent *a)
 /* True when all have run, or one has failed. */
 static bool step(struct agent *a, const struct hook_spec *list, size_t n)
 {
-    struct hooks *h = a->hooks;
+    struct hooks *h = a->view.hooks;
     follow(a);
     if (h->fd >= 0)
         return false;
@@ -159,64 +158,65 @@ static bool step(struct agent *a, const struct hook_spec *list, size_t n)
 
 void hooks_release(struct agent *a)
 {
-    if (a->hooks && a->hooks->fd >= 0)
-        hang_up(a->hooks);
-    free(steal(&a->hooks));
+    if (a->view.hooks && a->view.hooks->fd >= 0)
+        hang_up(a->view.hooks);
+    free(steal(&a->view.hooks));
 }
 
 static void begin(struct agent *a, int64_t end_ms)
 {
     hooks_release(a);
-    a->hooks = mem_copy(&(struct hooks){.end_ms = end_ms, .fd = -1}, sizeof(struct hooks));
+    a->view.hooks = mem_copy(&(struct hooks){.end_ms = end_ms, .fd = -1}, sizeof(struct hooks));
 }
 
 void hooks_begin(struct agent *a)
 {
-    if (a->spec.post_start_n == 0)
+    if (a->view.spec.post_start_n == 0)
         return;
     begin(a, 0);
-    a->health = HEALTH_STARTING;
-    a->check_due_ms = clock_boot_ms();
+    health_postpone(&a->health);
+    a->hooks_due_ms = clock_boot_ms();
 }
 
 bool hooks_post_start(struct agent *a)
 {
-    if (!a->hooks)
+    if (!a->view.hooks)
         return true;
-    a->check_due_ms = clock_boot_ms() + POLL_MS;
-    if (a->busy || !step(a, a->spec.post_start, a->spec.post_start_n)) {
+    a->hooks_due_ms = clock_boot_ms() + POLL_MS;
+    if (a->view.busy || !step(a, a->view.spec.post_start, a->view.spec.post_start_n)) {
         agent_say(a, TASK_RUNNING, REASON_POST_START_RUNNING, "running post_start hooks");
         return false;
     }
-    if (a->hooks->err.code != 0) {
-        cleanup_free char *text = str_printf("post_start: %.100s", a->hooks->err.msg);
+    if (a->view.hooks->err.code != 0) {
+        cleanup_free char *text = str_printf("post_start: %.100s", a->view.hooks->err.msg);
         agent_on_run_failed(a, REASON_POST_START_FAILED, text);
         return false;
     }
     hooks_release(a);
-    health_begin(a);
+    health_begin(&a->health);
     a->poll_ms = clock_boot_ms(); /* for its ports */
-    agent_say(a, TASK_RUNNING, a->note_reason, a->note);
+    agent_say(a, TASK_RUNNING, a->view.note_reason, a->view.note);
     return true;
 }
 
 bool hooks_pre_stop(struct agent *a, int64_t grace_ms)
 {
     const int64_t now = clock_boot_ms();
-    if (a->step != 0)
+    if (a->view.step != 0)
         return true;
-    if (!a->hooks || a->hooks->end_ms == 0)
+    if (!a->view.hooks || a->view.hooks->end_ms == 0)
         begin(a, now + grace_ms);
-    if (now >= a->hooks->end_ms) {
-        err_set(&a->hooks->err, ERR_TIMEOUT, "did not finish within stop_grace_period");
-    } else if (!step(a, a->spec.pre_stop, a->spec.pre_stop_n)) {
-        a->due_ms = now + POLL_MS;
+    if (now >= a->view.hooks->end_ms) {
+        err_set(&a->view.hooks->err, ERR_TIMEOUT, "did not finish within stop_grace_period");
+    } else if (!step(a, a->view.spec.pre_stop, a->view.spec.pre_stop_n)) {
+        a->view.due_ms = now + POLL_MS;
         return false;
     }
-    if (a->hooks->err.code != 0) {
-        a->last_words_reason = REASON_PRE_STOP_FAILED;
-        snprintf(a->last_words, sizeof(a->last_words), "pre_stop: %.150s", a->hooks->err.msg);
-        log_warn("node", "%s: %s", a->id, a->last_words);
+    if (a->view.hooks->err.code != 0) {
+        a->view.last_words_reason = REASON_PRE_STOP_FAILED;
+        snprintf(a->view.last_words, sizeof(a->view.last_words), "pre_stop: %.150s",
+                 a->view.hooks->err.msg);
+        log_warn("node", "%s: %s", a->view.id, a->view.last_words);
     }
     hooks_release(a);
     return true;

@@ -27,10 +27,10 @@ void hooks_begin(struct agent *a);
 bool hooks_post_start(struct agent *a);
 
 /* Begin or continue running the pre_stop commands. Returns true when the stop signal may be sent.
- * Otherwise it sets a->due_ms to the time of the next call. */
+ * Otherwise it sets a->view.due_ms to the time of the next call. */
 bool hooks_pre_stop(struct agent *a, int64_t grace_ms);
 
-/* End the command under way, if any, and free a->hooks. */
+/* End the command under way, if any, and free a->view.hooks. */
 void hooks_release(struct agent *a);
 
 #endif

@@ -10,14 +10,14 @@
 
 #include <stdbool.h>
 
-struct agent;
+struct agent_view;
 
 /* Return true if another container still needs the network of @owner. Once @owner is ending, that
  * leaves out containers that do not end with it, such as those of `docker run`. */
-bool shared_network_is_needed(const struct agent *agents, const struct agent *owner);
+bool shared_network_is_needed(const struct agent_view *agents, const struct agent_view *owner);
 
 /* Return true if the namespace of @owner exists and is to be connected. One that nobody needs may
  * be gone at any moment while its task is being removed. */
-bool shared_network_is_up(const struct agent *agents, const struct agent *owner);
+bool shared_network_is_up(const struct agent_view *agents, const struct agent_view *owner);
 
 #endif

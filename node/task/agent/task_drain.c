@@ -9,6 +9,7 @@
 #include "cluster/bus/link_latency.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
+#include "node/task/agent/agent_private.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netsync.h"
 #include "node/task/network/open_requests.h"
@@ -93,7 +94,7 @@ bool task_drain_hands_over(struct store *store, const struct task *task)
     return found;
 }
 
-static void on_answer(const struct agent *a, int64_t from, const struct drain_message *answer)
+static void on_answer(const struct agent_view *a, int64_t from, const struct drain_message *answer)
 {
     struct drain *drain = a->drain;
     const int64_t now = clock_boot_ms();
@@ -127,13 +128,13 @@ void task_drain_on_message(struct daemon *d, int64_t from, const void *data, siz
         on_question(d, from, &message);
         return;
     }
-    for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next)
+    for (const struct agent_view *a = reconcile_agents(d->task->reconcile); a; a = a->next)
         if (a->task_id == message.task_id && a->drain)
             on_answer(a, from, &message);
 }
 
 /* Ask those whose answer is not final. Returns true if all have stopped sending. */
-static bool ask_senders(const struct agent *a, int64_t now)
+static bool ask_senders(const struct agent_view *a, int64_t now)
 {
     const struct drain_message question = {.task_id = a->task_id, .index = a->drain->index};
     bool stopped = true;
@@ -178,10 +179,10 @@ static bool serves_without(struct store *store, const struct service *service,
 
 /* True if Wherry removes the task unasked, and nothing waits for that. A slot gets no further task
  * until this one is over. A task in another's network is judged by that one. */
-static bool may_take_long(const struct agent *a)
+static bool may_take_long(const struct agent_view *a)
 {
     struct store *store = a->daemon->store;
-    const struct agent *host = agent_host(a);
+    const struct agent_view *host = agent_host(a);
     const struct task *task = host ? &host->task : &a->task;
     cleanup_of(service) struct service service = {0};
     if (a->row_gone || a->halted || a->stop.verdict != GATE_GO || task->desired != DESIRED_END ||
@@ -203,13 +204,13 @@ static int drain_limit_ms(const struct drain *drain)
 
 static void poll_later(struct agent *a, int64_t now)
 {
-    const int64_t delay = POLL_MIN_MS + (now - a->drain->began_ms) / 4;
-    a->due_ms = now + (delay < POLL_MAX_MS ? delay : POLL_MAX_MS);
+    const int64_t delay = POLL_MIN_MS + (now - a->view.drain->began_ms) / 4;
+    a->view.due_ms = now + (delay < POLL_MAX_MS ? delay : POLL_MAX_MS);
 }
 
 static void decide(struct agent *a, size_t busy_connections)
 {
-    struct drain *drain = a->drain;
+    struct drain *drain = a->view.drain;
     const int64_t now = clock_boot_ms(), elapsed = now - drain->began_ms;
     bool busy = busy_connections > 0;
     for (size_t i = 0; i < drain->senders_n; i++)
@@ -221,7 +222,7 @@ static void decide(struct agent *a, size_t busy_connections)
         cleanup_free char *text =
             str_printf("finishing its requests, for up to %ds", drain_limit_ms(drain) / 1000);
         drain->reported = true;
-        log_info("node", "%s: %s", a->id, text);
+        log_info("node", "%s: %s", a->view.id, text);
         agent_say(a, TASK_RUNNING, REASON_STOPPING, text);
     }
 }
@@ -229,22 +230,21 @@ static void decide(struct agent *a, size_t busy_connections)
 static void read_connections(void *arg)
 {
     const struct agent *a = arg;
-    struct drain *drain = a->drain;
+    struct drain *drain = a->view.drain;
     drain->connections_n = 0;
-    tcp_connections_read(a->netns, &drain->connections, &drain->connections_n, &drain->err);
+    tcp_connections_read(a->view.netns, &drain->connections, &drain->connections_n, &drain->err);
 }
 
 static void on_connections(void *arg)
 {
     struct agent *a = arg;
-    struct drain *drain = a->drain;
+    struct drain *drain = a->view.drain;
     cleanup_free struct tcp_connection *connections = steal(&drain->connections);
     size_t n = 0;
-    a->busy = false;
-    if (a->daemon->stopping)
+    if (a->view.daemon->stopping)
         return;
     if (drain->err.code != 0) {
-        log_warn("node", "%s: cannot list its connections: %s", a->id, drain->err.msg);
+        log_warn("node", "%s: cannot list its connections: %s", a->view.id, drain->err.msg);
         drain->blind = true;
     }
     for (size_t i = 0; i < drain->connections_n; i++) {
@@ -254,24 +254,23 @@ static void on_connections(void *arg)
     }
     decide(a,
            open_requests_update(&drain->open, connections, n, clock_boot_ms() - drain->began_ms));
-    agent_step(a);
 }
 
 /* --- for the agent --------------------------------------------------------------------------- */
 
 void task_drain_begin(struct agent *a)
 {
-    struct drain *drain = a->drain = mem_alloc(1, sizeof(*drain));
+    struct drain *drain = a->view.drain = mem_alloc(1, sizeof(*drain));
     struct node *nodes;
     size_t n;
     drain->began_ms = clock_boot_ms();
-    drain->index = a->task.modified_index;
-    drain->fixed_ms = a->spec.drain_ms;
-    drain->blind = a->spec.options.network_host || options_have_vm(&a->spec.options);
-    store_list(a->daemon->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
+    drain->index = a->view.task.modified_index;
+    drain->fixed_ms = a->view.spec.drain_ms;
+    drain->blind = a->view.spec.options.network_host || options_have_vm(&a->view.spec.options);
+    store_list(a->view.daemon->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n; i++) {
         const int64_t patience = (nodes[i].level >= LEVEL_ANSWERS ? ANSWER_MS : DRAIN_BLIND_MS) +
-                                 bus_link(a->daemon->bus, nodes[i].id).slack_ms;
+                                 bus_link(a->view.daemon->bus, nodes[i].id).slack_ms;
         if (!nodes[i].witness && nodes[i].status == NODE_UP)
             LIST_ADD(drain->senders) =
                 (struct sender){.id = nodes[i].id, .until_ms = drain->began_ms + patience};
@@ -281,50 +280,49 @@ void task_drain_begin(struct agent *a)
 
 static bool step_fixed(struct agent *a, int64_t now)
 {
-    struct drain *drain = a->drain;
-    if (!drain->fixed_until_ms && !ask_senders(a, now)) {
+    struct drain *drain = a->view.drain;
+    if (!drain->fixed_until_ms && !ask_senders(&a->view, now)) {
         poll_later(a, now);
         return false;
     }
     if (!drain->fixed_until_ms)
-        a->due_ms = drain->fixed_until_ms = now + drain->fixed_ms;
+        a->view.due_ms = drain->fixed_until_ms = now + drain->fixed_ms;
     return now >= drain->fixed_until_ms;
 }
 
 bool task_drain_step(struct agent *a)
 {
-    const struct drain *drain = a->drain;
+    const struct drain *drain = a->view.drain;
     const int64_t now = clock_boot_ms();
     if (!drain)
         return true;
     if (drain->fixed_ms > 0)
         return step_fixed(a, now);
-    a->drain->open.is_patient = may_take_long(a);
+    a->view.drain->open.is_patient = may_take_long(&a->view);
     if (!drain->over && now - drain->began_ms >= drain_limit_ms(drain)) {
-        log_info("node", "%s: stopping it with requests under way, after %" PRId64 "s", a->id,
+        log_info("node", "%s: stopping it with requests under way, after %" PRId64 "s", a->view.id,
                  (now - drain->began_ms) / 1000);
-        a->drain->over = true;
+        a->view.drain->over = true;
     }
     if (drain->over)
         return true;
-    if (!ask_senders(a, now)) {
+    if (!ask_senders(&a->view, now)) {
         poll_later(a, now);
-    } else if (a->health == HEALTH_UNHEALTHY) { /* it may never respond */
-        a->drain->over = true;
+    } else if (a->health.view.status == HEALTH_UNHEALTHY) { /* it may never respond */
+        a->view.drain->over = true;
     } else if (drain->blind) {
         decide(a, 0);
     } else {
-        a->busy = true;
-        daemon_job(a->daemon, POOL_GENERAL, read_connections, on_connections, a);
+        agent_run_job(a, POOL_GENERAL, read_connections, on_connections, a);
     }
     return drain->over;
 }
 
 void task_drain_release(struct agent *a)
 {
-    if (!a->drain)
+    if (!a->view.drain)
         return;
-    open_requests_release(&a->drain->open);
-    free(a->drain->senders);
-    free(steal(&a->drain));
+    open_requests_release(&a->view.drain->open);
+    free(a->view.drain->senders);
+    free(steal(&a->view.drain));
 }

@@ -55,15 +55,15 @@ typedef bool (*drain_ingress_cb)(struct daemon *d, const struct drain_message *q
 bool task_drain_hands_over(struct store *store, const struct task *task);
 
 /* Begin to drain the task of @a, which the cluster has told to end. @a is the agent, the state
- * machine that runs the task. Sets a->drain. */
+ * machine that runs the task. Sets a->view.drain. */
 void task_drain_begin(struct agent *a);
 
 /* Advance the drain. Returns true when the task may be stopped, or if task_drain_begin() was not
- * called. Otherwise it has set a->due_ms to the time of the next call, or has started a job on a
- * worker thread. */
+ * called. Otherwise it has set a->view.due_ms to the time of the next call, or has started a job on
+ * a worker thread. */
 bool task_drain_step(struct agent *a);
 
-/* Free a->drain, if there is one. No job may be under way. */
+/* Free a->view.drain, if there is one. No job may be under way. */
 void task_drain_release(struct agent *a);
 
 /* Handle a drain_message from node @from: answer its question, or record its answer. */

@@ -14,7 +14,7 @@
 #include "base/time/clock.h"
 #include "cluster/bus/bus.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "node/task/sleep/sleep.h"
@@ -40,14 +40,14 @@ enum readiness {
 
 /* A copy of @row that borrows from it. For a task of this node it has what the agent knows, because
  * after a reboot the row still says that it runs. */
-static struct task as_it_is(const struct agent *a, const struct task *row)
+static struct task as_it_is(const struct agent_view *a, const struct task *row)
 {
-    const struct agent *local = reconcile_find(a->daemon->task->reconcile, row->id);
+    const struct agent_view *local = reconcile_find(a->daemon->task->reconcile, row->id);
     struct task task = *row;
     if (!local || sleep_is_hidden(local))
         return task;
     task.state = local->state == TASK_RUNNING && !local->has_netns ? TASK_WAITING : local->state;
-    task.health = local->health;
+    task.health = local->health->status;
     task.attempts = local->attempts + local->failures;
     return task;
 }
@@ -67,7 +67,7 @@ static bool may_return(const struct daemon *d, const struct node *node)
            (node->status == NODE_UP ? REPORT_MS : DEPENDS_WAIT_MAX_MS);
 }
 
-static enum readiness judge_task(const struct agent *a, const struct task *row,
+static enum readiness judge_task(const struct agent_view *a, const struct task *row,
                                  const struct depends_spec *depends)
 {
     const struct task task = as_it_is(a, row);
@@ -94,7 +94,7 @@ static enum readiness judge_task(const struct agent *a, const struct task *row,
 
 /* List the tasks that @depends is about, and fill @service if there are any. With @if_sleeps, only
  * those of a service with sleep are listed. */
-static size_t list_dependency(const struct agent *a, const struct depends_spec *depends,
+static size_t list_dependency(const struct agent_view *a, const struct depends_spec *depends,
                               bool if_sleeps, struct service *service, struct task **ret)
 {
     struct store *store = a->daemon->store;
@@ -122,7 +122,8 @@ static bool is_changing(const struct service *service, const struct task *task,
     return true;
 }
 
-static enum readiness judge_dependency(const struct agent *a, const struct depends_spec *depends)
+static enum readiness judge_dependency(const struct agent_view *a,
+                                       const struct depends_spec *depends)
 {
     enum readiness whole = READINESS_ABSENT;
     cleanup_of(service) struct service service = {0};
@@ -138,7 +139,7 @@ static enum readiness judge_dependency(const struct agent *a, const struct depen
     return whole;
 }
 
-bool depends_gate_has_stopped(const struct agent *a)
+bool depends_gate_has_stopped(const struct agent_view *a)
 {
     cleanup_of(needs) struct needs needs = needs_read(a->daemon->store, a->task.stack, &a->spec);
     for (size_t i = 0; i < needs.list_n; i++)
@@ -147,7 +148,7 @@ bool depends_gate_has_stopped(const struct agent *a)
     return false;
 }
 
-void depends_gate_wake(struct agent *a)
+void depends_gate_wake(const struct agent_view *a)
 {
     cleanup_of(needs) struct needs needs = needs_read(a->daemon->store, a->task.stack, &a->spec);
     for (size_t i = 0; i < needs.list_n; i++) {
@@ -161,8 +162,10 @@ void depends_gate_wake(struct agent *a)
     }
 }
 
-static struct ruling check_depends(const struct agent *a, enum gate_stage stage)
+static struct ruling check_depends(const struct agent_view *a, const void *state,
+                                   enum gate_stage stage)
 {
+    (void)state;
     /* A stopped sleeper has been at this stage since it fell asleep, and has a limit of its own. */
     if (stage != STAGE_START ||
         (!sleep_is_hidden(a) && clock_boot_ms() - a->wanted_ms >= DEPENDS_WAIT_MAX_MS))
@@ -179,4 +182,11 @@ static struct ruling check_depends(const struct agent *a, enum gate_stage stage)
     return RULING_GO;
 }
 
-const struct gate depends_gate = {.ask = check_depends, .on_wait = depends_gate_wake};
+static struct ruling on_depends_wait(const struct agent_view *a, void *state)
+{
+    (void)state;
+    depends_gate_wake(a);
+    return RULING_GO;
+}
+
+const struct gate depends_gate = {.ask = check_depends, .on[ON_WAIT] = on_depends_wait};

@@ -12,13 +12,13 @@
 
 #include <stdbool.h>
 
-struct agent;
+struct agent_view;
 
 /* Return true if a task that @a depends on was stopped to sleep, and does not serve again yet. */
-bool depends_gate_has_stopped(const struct agent *a);
+bool depends_gate_has_stopped(const struct agent_view *a);
 
 /* Wake the tasks that @a depends on, on any node. A task that is already awake treats this as a
  * request, and so stays awake longer. */
-void depends_gate_wake(struct agent *a);
+void depends_gate_wake(const struct agent_view *a);
 
 #endif

@@ -2,25 +2,29 @@
 /* Forwards to the gate for disk quotas in node/storage/usage, which this directory may not call
  * directly. */
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 
-static struct ruling check_disk(const struct agent *a, enum gate_stage stage)
+static struct ruling check_disk(const struct agent_view *a, const void *state,
+                                enum gate_stage stage)
 {
     const struct gate *gate = a->daemon->task->disk_gate;
-    return gate ? gate->ask(a, stage) : RULING_GO;
+    return gate ? gate->ask(a, state, stage) : RULING_GO;
 }
 
-static void on_disk_wait(struct agent *a)
+static struct ruling on_disk_wait(const struct agent_view *a, void *state)
 {
-    a->daemon->task->disk_gate->on_wait(a);
+    return a->daemon->task->disk_gate->on[ON_WAIT](a, state);
 }
 
-static void on_disk_start(struct agent *a)
+static struct ruling on_disk_start(const struct agent_view *a, void *state)
 {
-    if (a->daemon->task->disk_gate)
-        a->daemon->task->disk_gate->on_start(a);
+    const struct gate *gate = a->daemon->task->disk_gate;
+    return gate ? gate->on[ON_START](a, state) : RULING_GO;
 }
 
 const struct gate disk_gate = {
-    .ask = check_disk, .on_wait = on_disk_wait, .on_start = on_disk_start};
+    .ask = check_disk,
+    .on[ON_WAIT] = on_disk_wait,
+    .on[ON_START] = on_disk_start,
+};

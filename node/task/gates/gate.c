@@ -2,8 +2,9 @@
 #include "node/task/gates/gate.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "base/text/shorten_message.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 
 #include <stdarg.h>
 
@@ -19,6 +20,11 @@ struct ruling ruling_of(enum verdict verdict, int reason, const char *fmt, ...)
     return ruling;
 }
 
+struct ruling ruling_of_error(const struct err *err)
+{
+    return ruling_of(GATE_FAIL, reason_of_err(err), "%s", err->msg);
+}
+
 static int weight_of(const struct ruling *ruling)
 {
     return 4 * (int)ruling->verdict + 2 * ruling->by_person + ruling->is_urgent;
@@ -29,26 +35,41 @@ bool ruling_overrules(const struct ruling *a, const struct ruling *b)
     return weight_of(a) > weight_of(b);
 }
 
-static struct ruling ask_gate(const struct gate *gate, const struct agent *a, enum gate_stage stage)
+void ruling_merge(struct ruling *strongest, const struct ruling *other)
 {
-    return gate->ask ? gate->ask(a, stage) : RULING_GO;
+    const bool skips_hooks = strongest->skips_hooks || other->skips_hooks;
+    if (ruling_overrules(other, strongest))
+        *strongest = *other;
+    strongest->skips_hooks = skips_hooks;
 }
 
-void gates_step(struct agent *a)
+void *gate_state(const struct agent_view *a, const struct gate *gate)
 {
-    for (const struct gate *const *g = a->owner->gates(); *g && !a->busy; g++)
-        if ((*g)->step)
-            (*g)->step(a);
+    for (size_t i = 0; i < a->gates_n; i++)
+        if (a->gates[i].gate == gate)
+            return a->gates[i].state;
+    return NULL;
 }
 
-struct ruling gates_find_closed(const struct agent *a, enum gate_stage stage,
-                                const struct gate **ret_gate)
+static struct ruling ask_gate(const struct task_gate *g, const struct agent_view *a,
+                              enum gate_stage stage)
 {
-    for (const struct gate *const *g = a->owner->gates(); *g; g++) {
-        const struct ruling ruling = ask_gate(*g, a, stage);
-        check(ruling.verdict <= GATE_WAIT);
+    return g->gate->ask ? g->gate->ask(a, g->state, stage) : RULING_GO;
+}
+
+static bool is_only_verdict(const struct ruling *ruling)
+{
+    return ruling->verdict <= GATE_KILL && ruling->requests == 0 && !ruling->job.work;
+}
+
+struct ruling gates_find_closed(const struct agent_view *a, enum gate_stage stage,
+                                const struct task_gate **ret_gate)
+{
+    for (size_t i = 0; i < a->gates_n; i++) {
+        const struct ruling ruling = ask_gate(&a->gates[i], a, stage);
+        check(ruling.verdict <= GATE_WAIT && is_only_verdict(&ruling));
         if (ruling.verdict == GATE_WAIT) {
-            *ret_gate = *g;
+            *ret_gate = &a->gates[i];
             return ruling;
         }
     }
@@ -56,30 +77,35 @@ struct ruling gates_find_closed(const struct agent *a, enum gate_stage stage,
     return RULING_GO;
 }
 
-struct ruling gates_judge_run(const struct agent *a)
+struct ruling gates_judge_run(const struct agent_view *a)
 {
     struct ruling strongest = RULING_GO;
-    for (const struct gate *const *g = a->owner->gates(); *g; g++) {
-        const struct ruling ruling = ask_gate(*g, a, STAGE_RUN);
-        check(ruling.verdict != GATE_WAIT);
-        const bool skips_hooks = strongest.skips_hooks || ruling.skips_hooks;
-        if (ruling_overrules(&ruling, &strongest))
-            strongest = ruling;
-        strongest.skips_hooks = skips_hooks;
+    for (size_t i = 0; i < a->gates_n; i++) {
+        const struct ruling ruling = ask_gate(&a->gates[i], a, STAGE_RUN);
+        check(ruling.verdict != GATE_WAIT && is_only_verdict(&ruling));
+        ruling_merge(&strongest, &ruling);
     }
     return strongest;
 }
 
-void gates_on_start(struct agent *a)
+bool gates_have_trait(const struct agent_view *a, enum gate_trait trait)
 {
-    for (const struct gate *const *g = a->owner->gates(); *g; g++)
-        if ((*g)->on_start)
-            (*g)->on_start(a);
+    for (size_t i = 0; i < a->gates_n; i++) {
+        const struct task_gate *g = &a->gates[i];
+        if (g->gate->has_trait && g->gate->has_trait(a, g->state, trait))
+            return true;
+    }
+    return false;
 }
 
-void gates_on_running(struct agent *a)
+int64_t gates_due_ms(const struct agent_view *a)
 {
-    for (const struct gate *const *g = a->owner->gates(); *g; g++)
-        if ((*g)->on_running)
-            (*g)->on_running(a);
+    int64_t first_ms = 0;
+    for (size_t i = 0; i < a->gates_n; i++) {
+        const struct task_gate *g = &a->gates[i];
+        const int64_t due_ms = g->gate->due_ms ? g->gate->due_ms(a, g->state) : 0;
+        if (due_ms != 0 && (first_ms == 0 || due_ms < first_ms))
+            first_ms = due_ms;
+    }
+    return first_ms;
 }

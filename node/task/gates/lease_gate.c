@@ -6,7 +6,7 @@
 #include "base/reason.h"
 #include "base/time/clock.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/lease.h"
 
@@ -14,15 +14,21 @@ enum {
     LEASE_LAST_PART = 3, /* of a lease, which is left for stopping */
 };
 
+struct lease_gate {
+    int64_t deadline_ms; /* of the run, as its shim has it */
+};
+
 /* The boot time until which @a may run. 0: no lease was confirmed since the daemon started. */
-static int64_t lease_until_ms(const struct agent *a)
+static int64_t lease_until_ms(const struct agent_view *a)
 {
     const int64_t from = lease_from_ms(a->daemon->task->lease);
     return from > 0 ? from + spec_lease_ms(&a->spec) : 0;
 }
 
-static struct ruling check_lease(const struct agent *a, enum gate_stage stage)
+static struct ruling check_lease(const struct agent_view *a, const void *state,
+                                 enum gate_stage stage)
 {
+    (void)state;
     if (!a->spec.single)
         return RULING_GO;
     const int64_t until = lease_until_ms(a), left = until - clock_boot_ms();
@@ -37,25 +43,39 @@ static struct ruling check_lease(const struct agent *a, enum gate_stage stage)
     return ruling;
 }
 
-static void set_deadline(struct agent *a)
+static struct ruling set_deadline(const struct agent_view *a, void *state)
 {
-    a->deadline_ms = a->spec.single ? lease_until_ms(a) : 0;
+    struct lease_gate *gate = state;
+    gate->deadline_ms = a->spec.single ? lease_until_ms(a) : 0;
+    return RULING_GO;
 }
 
-const struct gate lease_gate = {.ask = check_lease, .on_start = set_deadline};
+const struct gate lease_gate = {
+    .state_bytes = sizeof(struct lease_gate),
+    .ask = check_lease,
+    .on[ON_START] = set_deadline,
+};
 
-void lease_gate_on_lease(struct agent *a)
+int64_t lease_gate_deadline_ms(const struct agent_view *a)
 {
+    const struct lease_gate *gate = gate_state(a, &lease_gate);
+    return gate ? gate->deadline_ms : 0;
+}
+
+bool lease_gate_on_lease(const struct agent_view *a)
+{
+    if (!a->spec.single)
+        return false;
+    struct lease_gate *gate = gate_state(a, &lease_gate);
     const int64_t until = lease_until_ms(a);
     /* A boot can take longer than a lease. */
     const bool boots = a->phase == AGENT_START && a->busy && options_have_vm(&a->spec.options);
     struct err err;
-    if ((agent_is_running(a) || boots) && until > a->deadline_ms) {
+    if ((agent_is_running(a) || boots) && until > gate->deadline_ms) {
         if (container_set_deadline(a->daemon->runtime, a->id, until, &err) < 0)
             log_warn("node", "extend the deadline of %s: %s", a->id, err.msg);
         else
-            a->deadline_ms = until;
+            gate->deadline_ms = until;
     }
-    if (a->phase == AGENT_START || check_lease(a, STAGE_RUN).verdict != GATE_GO)
-        agent_step(a);
+    return a->phase == AGENT_START || check_lease(a, gate, STAGE_RUN).verdict != GATE_GO;
 }

@@ -10,10 +10,16 @@
 #ifndef WHERRY_NODE_TASK_GATES_LEASE_GATE_H
 #define WHERRY_NODE_TASK_GATES_LEASE_GATE_H
 
-struct agent;
+#include <stdbool.h>
+#include <stdint.h>
+
+struct agent_view;
 
 /* Call this when the lease was renewed, and once a second. It extends the time at which the shim
- * kills the container of @a. It calls agent_step() if @a waits to start or has to stop. */
-void lease_gate_on_lease(struct agent *a);
+ * kills the container of @a. Returns true if @a needs a step, to start or to stop. */
+bool lease_gate_on_lease(const struct agent_view *a);
+
+/* Return the boot time at which the shim must kill the container of @a, or 0 for never. */
+int64_t lease_gate_deadline_ms(const struct agent_view *a);
 
 #endif

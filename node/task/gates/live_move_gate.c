@@ -12,13 +12,14 @@
 #include "node/image/local/blobs.h"
 #include "node/image/local/daemon_state_for_images.h"
 #include "node/storage/transfer/transfer.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "node/task/storage/task_data_loss_check.h"
 #include "runtime/container/lifecycle/live_checkpoint.h"
 #include "runtime/shim/protocol.h"
 #include "store/storage/volume_move.h"
+#include "store/task/live_move.h"
 
 #include <stdatomic.h>
 
@@ -26,89 +27,98 @@ enum {
     AGAIN_MS = 1000,
 };
 
-static bool is_old(const struct agent *a)
+struct live_gate {
+    int64_t held_for;         /* container_state.held_for */
+    int64_t move;             /* the move that the following fields are about */
+    enum live_phase next;     /* the phase that this node's work has earned; LIVE_NONE: none yet */
+    enum live_phase accepted; /* the last one that the leader has accepted from this process */
+    char *error;              /* why the move has to be given up, or NULL */
+    bool is_proposing;
+    int64_t retry_ms; /* boot time before which nothing that has failed is tried again */
+};
+
+static bool is_old(const struct agent_view *a)
 {
     return live_move_is_under_way(&a->task.live) && a->task.desired == DESIRED_RUN;
 }
 
-bool live_gate_has_turn(const struct agent *a)
+bool live_gate_has_turn(const struct agent_view *a)
 {
     return a->task.live.phase >= LIVE_COPYING && a->task.desired == DESIRED_READY;
 }
 
 /* This stays true if the slot is handed over before the restore has begun. */
-bool live_gate_restores(const struct agent *a)
+static bool will_restore(const struct live_gate *gate)
 {
-    return a->live.accepted == LIVE_RESTORING && a->live.next == LIVE_RESTORING && !a->live.error;
+    return gate->accepted == LIVE_RESTORING && gate->next == LIVE_RESTORING && !gate->error;
 }
 
-bool live_gate_pauses_checks(const struct agent *a)
+static bool has_live_trait(const struct agent_view *a, const void *state, enum gate_trait trait)
 {
-    return is_old(a) || a->live.held_for != 0;
+    const struct live_gate *gate = state;
+    if (trait == TRAIT_UNCHECKED) /* it is frozen, or is about to be */
+        return is_old(a) || gate->held_for != 0;
+    return trait == TRAIT_RESUMES && will_restore(gate);
 }
 
 /* Forget what was known of an earlier move. */
-static void follow_row(struct agent *a)
+static void follow_row(const struct agent_view *a, struct live_gate *gate)
 {
-    struct live_gate *gate = &a->live;
     const int64_t move = live_move_is_under_way(&a->task.live) ? a->task.live.index : 0;
     if (gate->move == move)
         return;
     gate->move = move;
     gate->retry_ms = 0;
-    if (move == 0) /* see live_gate_restores() */
+    if (move == 0) /* see will_restore() */
         return;
     gate->next = gate->accepted = LIVE_NONE;
     free(steal(&gate->error));
 }
 
-static void fail(struct agent *a, const char *what, const char *why)
+static void fail(const struct agent_view *a, struct live_gate *gate, const char *what,
+                 const char *why)
 {
-    if (!a->live.error)
-        a->live.error = str_printf("%s on %s: %s", what, a->daemon->name, why);
+    if (!gate->error)
+        gate->error = str_printf("%s on %s: %s", what, a->daemon->name, why);
 }
 
-static void try_later(struct agent *a)
+static void try_later(struct live_gate *gate)
 {
-    a->live.retry_ms = clock_boot_ms() + AGAIN_MS;
+    gate->retry_ms = clock_boot_ms() + AGAIN_MS;
 }
 
 /* --- jobs ------------------------------------------------------------------------------------- */
 
 struct live_job {
-    struct agent *agent;
     struct runtime *runtime;
     struct exchanges *exchanges;
     const atomic_bool *giving_up;
-    char id[sizeof(((struct agent *)0)->id)];
+    char id[AGENT_ID_BYTES];
     struct live_move move;
     int64_t from_node_id;
     struct task_storage storage;
     struct err err;
-    void (*done)(struct agent *a, const struct live_job *job);
+    void (*done)(const struct agent_view *a, struct live_gate *gate, const struct live_job *job);
 };
 
-static void on_job_done(void *arg)
+static struct ruling on_job_done(const struct agent_view *a, void *state, void *arg)
 {
     cleanup_free struct live_job *job = arg;
-    struct agent *a = job->agent;
-    a->busy = false;
     task_storage_release(&job->storage);
-    if (a->daemon->stopping)
-        return;
-    job->done(a, job);
-    agent_step(a);
+    if (!a->daemon->stopping)
+        job->done(a, state, job);
+    return RULING_GO;
 }
 
-static void run_job(struct agent *a, void (*work)(void *),
-                    void (*done)(struct agent *, const struct live_job *))
+static struct ruling ask_for_job(const struct agent_view *a, void (*work)(void *),
+                                 void (*done)(const struct agent_view *, struct live_gate *,
+                                              const struct live_job *))
 {
     struct daemon *d = a->daemon;
     cleanup_of(task) struct task other = {0};
     struct live_job *job = mem_alloc(1, sizeof(*job));
     store_get(d->store, TABLE_TASK, a->task.live.other_task, &other);
-    *job = (struct live_job){.agent = a,
-                             .runtime = d->runtime,
+    *job = (struct live_job){.runtime = d->runtime,
                              .exchanges = blobs_exchanges(d->images->blobs),
                              .giving_up = &d->giving_up,
                              .move = a->task.live,
@@ -116,8 +126,7 @@ static void run_job(struct agent *a, void (*work)(void *),
                              .done = done};
     memcpy(job->id, a->id, sizeof(job->id));
     task_storage_read(d, &a->spec, true, false, &job->storage);
-    a->busy = true;
-    daemon_job(d, POOL_OFFSITE, work, on_job_done, job);
+    return (struct ruling){.job = {POOL_OFFSITE, work, on_job_done, job}};
 }
 
 static void work_checkpoint(void *arg)
@@ -126,15 +135,16 @@ static void work_checkpoint(void *arg)
     live_checkpoint_write(job->runtime, job->id, job->move.index, &job->err);
 }
 
-static void done_checkpoint(struct agent *a, const struct live_job *job)
+static void done_checkpoint(const struct agent_view *a, struct live_gate *gate,
+                            const struct live_job *job)
 {
     if (job->err.code == 0) {
-        a->live.held_for = job->move.index;
-        a->live.next = LIVE_COPYING;
+        gate->held_for = job->move.index;
+        gate->next = LIVE_COPYING;
     } else if (job->err.code == ERR_BUSY) {
-        try_later(a);
+        try_later(gate);
     } else {
-        fail(a, "the checkpoint failed", job->err.msg);
+        fail(a, gate, "the checkpoint failed", job->err.msg);
     }
 }
 
@@ -147,14 +157,15 @@ static void work_discard(void *arg)
         task_storage_note(job->runtime, &job->storage);
 }
 
-static void done_discard(struct agent *a, const struct live_job *job)
+static void done_discard(const struct agent_view *a, struct live_gate *gate,
+                         const struct live_job *job)
 {
     if (job->err.code == 0) {
-        a->live.held_for = 0;
+        gate->held_for = 0;
         return;
     }
     log_warn("node", "%s: discard its checkpoint: %s", a->id, job->err.msg);
-    try_later(a);
+    try_later(gate);
 }
 
 static bool is_wanted(void *arg, int64_t percent)
@@ -186,12 +197,13 @@ static void work_copy(void *arg)
             return;
 }
 
-static void done_copy(struct agent *a, const struct live_job *job)
+static void done_copy(const struct agent_view *a, struct live_gate *gate,
+                      const struct live_job *job)
 {
     if (job->err.code == 0)
-        a->live.next = LIVE_RESTORING;
+        gate->next = LIVE_RESTORING;
     else
-        fail(a, "the checkpoint did not arrive", job->err.msg);
+        fail(a, gate, "the checkpoint did not arrive", job->err.msg);
 }
 
 /* --- proposals -------------------------------------------------------------------------------- */
@@ -205,23 +217,23 @@ struct live_proposal {
 static void on_proposed(void *arg, const struct change_result *result)
 {
     cleanup_free struct live_proposal *p = arg;
-    struct agent *a =
+    const struct agent_view *a =
         p->daemon->stopping ? NULL : reconcile_find(p->daemon->task->reconcile, p->task_id);
     if (!a)
         return;
-    a->live.is_proposing = false;
-    if (p->move == a->live.move && result->err.code == 0 && p->phase != LIVE_NONE)
-        a->live.accepted = p->phase;
-    else if (p->move == a->live.move && result->err.code == ERR_UNSUPPORTED && !a->live.error)
-        a->live.error = str_copy(result->err.msg);
-    else if (p->move == a->live.move)
-        try_later(a); /* unless the row has changed by then */
-    agent_step(a);
+    struct live_gate *gate = gate_state(a, &live_gate);
+    gate->is_proposing = false;
+    if (p->move == gate->move && result->err.code == 0 && p->phase != LIVE_NONE)
+        gate->accepted = p->phase;
+    else if (p->move == gate->move && result->err.code == ERR_UNSUPPORTED && !gate->error)
+        gate->error = str_copy(result->err.msg);
+    else if (p->move == gate->move)
+        try_later(gate); /* unless the row has changed by then */
+    reconcile_step(a->daemon->task->reconcile, a->task_id);
 }
 
-static void tell_leader(struct agent *a)
+static void tell_leader(const struct agent_view *a, struct live_gate *gate)
 {
-    struct live_gate *gate = &a->live;
     const struct change_live_move change = {.task_id = a->task_id,
                                             .phase = gate->error ? LIVE_NONE : gate->next,
                                             .index = gate->move,
@@ -237,74 +249,93 @@ static void tell_leader(struct agent *a)
 
 /* --- what the agent has found ----------------------------------------------------------------- */
 
-void live_gate_on_state(struct agent *a, const struct container_state *state)
+static struct ruling on_live_polled(const struct agent_view *a, void *state,
+                                    const struct container_state *found)
 {
-    a->live.held_for = state->held_for;
-    follow_row(a);
+    struct live_gate *gate = state;
+    gate->held_for = found->held_for;
+    follow_row(a, gate);
     if (a->task.desired != DESIRED_READY || !live_move_is_under_way(&a->task.live) ||
-        state->status == CONTAINER_CREATED)
-        return;
+        found->status == CONTAINER_CREATED)
+        return RULING_GO;
     /* An earlier daemon has begun the restore. In doubt, the processes have run. */
-    if (state->started_ms == 0 && state->exit_code == SHIM_EXIT_START_FAILED)
-        fail(a, "the restore failed", "see the node's log");
-    else if (state->started_ms != 0 || state->status != CONTAINER_RUNNING)
-        a->live.next = LIVE_DONE;
+    if (found->started_ms == 0 && found->exit_code == SHIM_EXIT_START_FAILED)
+        fail(a, gate, "the restore failed", "see the node's log");
+    else if (found->started_ms != 0 || found->status != CONTAINER_RUNNING)
+        gate->next = LIVE_DONE;
+    return RULING_GO;
 }
 
-void live_gate_on_restored(struct agent *a, const struct err *err)
+/* The post_start hooks have run before the checkpoint. */
+static struct ruling on_live_adopted(const struct agent_view *a, void *state,
+                                     const struct container_state *found)
 {
-    if (err->code == 0)
-        a->live.next = LIVE_DONE;
-    else
-        fail(a, "the restore failed", err->msg);
+    on_live_polled(a, state, found);
+    return (struct ruling){.skips_hooks = live_move_is_under_way(&a->task.live)};
+}
+
+static struct ruling on_live_started(const struct agent_view *a, void *state, const struct err *err)
+{
+    struct live_gate *gate = state;
+    if (!will_restore(gate))
+        return RULING_GO;
+    if (err->code == 0) {
+        gate->next = LIVE_DONE;
+    } else { /* the old task goes on */
+        log_warn("node", "restore %s: %s", a->id, err->msg);
+        fail(a, gate, "the restore failed", err->msg);
+    }
+    return RULING_GO;
 }
 
 /* --- the gate --------------------------------------------------------------------------------- */
 
-static bool has_moved_away(const struct agent *a)
+static bool has_moved_away(const struct agent_view *a)
 {
     return a->row_gone || a->task.live.phase == LIVE_DONE;
 }
 
-static bool must_thaw(const struct agent *a)
+static bool must_thaw(const struct agent_view *a, const struct live_gate *gate)
 {
-    const int64_t move = a->live.held_for;
+    const int64_t move = gate->held_for;
     return move != 0 && !a->row_gone && a->task.modified_index > move && a->task.live.index != move;
 }
 
-static void step_old(struct agent *a)
+static struct ruling step_old(const struct agent_view *a, struct live_gate *gate)
 {
-    if (a->task.live.phase != LIVE_CHECKPOINTING || a->live.next != LIVE_NONE || a->live.error ||
-        a->live.held_for > a->task.live.index)
-        return;
+    if (a->task.live.phase != LIVE_CHECKPOINTING || gate->next != LIVE_NONE || gate->error ||
+        gate->held_for > a->task.live.index)
+        return RULING_GO;
     if (a->phase != AGENT_RUN || a->step != 0 || a->stop.verdict != GATE_GO || a->hooks)
-        fail(a, "the checkpoint failed", "the task is starting or stopping");
-    else if (!a->checking) /* the process of a check would be frozen too */
-        run_job(a, work_checkpoint, done_checkpoint);
+        fail(a, gate, "the checkpoint failed", "the task is starting or stopping");
+    else if (!a->health->is_checking) /* the process of a check would be frozen too */
+        return ask_for_job(a, work_checkpoint, done_checkpoint);
+    return RULING_GO;
 }
 
-static void step_live(struct agent *a)
+static struct ruling step_live(const struct agent_view *a, void *state)
 {
-    follow_row(a);
-    if (a->live.retry_ms != 0 && clock_boot_ms() < a->live.retry_ms)
-        return;
-    a->live.retry_ms = 0;
-    if (must_thaw(a)) {
-        run_job(a, work_discard, done_discard);
-        return;
-    }
+    struct live_gate *gate = state;
+    follow_row(a, gate);
+    if (gate->retry_ms != 0 && clock_boot_ms() < gate->retry_ms)
+        return RULING_GO;
+    gate->retry_ms = 0;
+    if (must_thaw(a, gate))
+        return ask_for_job(a, work_discard, done_discard);
     if (a->row_gone || !live_move_is_under_way(&a->task.live))
-        return;
+        return RULING_GO;
+    struct ruling ruling = RULING_GO;
     if (is_old(a))
-        step_old(a);
-    else if (a->phase == AGENT_RETRY && a->live.next != LIVE_DONE)
-        fail(a, "its replacement cannot start", a->message);
-    tell_leader(a);
+        ruling = step_old(a, gate);
+    else if (a->phase == AGENT_RETRY && gate->next != LIVE_DONE)
+        fail(a, gate, "its replacement cannot start", a->message);
+    tell_leader(a, gate);
+    return ruling;
 }
 
 /* A successor leaves its named volumes alone until they have their last changes, because preparing
  * a container writes to them. */
-static struct ruling check_named_volumes(const struct agent *a)
+static struct ruling check_named_volumes(const struct agent_view *a)
 {
     struct store *store = a->daemon->store;
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
@@ -321,25 +352,52 @@ static struct ruling check_named_volumes(const struct agent *a)
     return ruling;
 }
 
-static struct ruling check_live(const struct agent *a, enum gate_stage stage)
+static struct ruling check_live(const struct agent_view *a, const void *state,
+                                enum gate_stage stage)
 {
+    const struct live_gate *gate = state;
     if (stage == STAGE_FETCH && a->task.move_group != 0 && a->task.desired == DESIRED_READY)
         return check_named_volumes(a);
-    if (stage == STAGE_RUN && a->live.held_for != 0 && has_moved_away(a))
+    if (stage == STAGE_RUN && gate->held_for != 0 && has_moved_away(a))
         return ruling_of(GATE_KILL, REASON_STOPPING, "it has moved to another node");
-    if (stage != STAGE_START || live_gate_restores(a) ||
-        (a->live.held_for == 0 && !live_move_is_under_way(&a->task.live)))
+    if (stage != STAGE_START || will_restore(gate) ||
+        (gate->held_for == 0 && !live_move_is_under_way(&a->task.live)))
         return RULING_GO;
-    return live_gate_has_turn(a) && a->live.next == LIVE_NONE
+    return live_gate_has_turn(a) && gate->next == LIVE_NONE
                ? ruling_of(GATE_WAIT, REASON_VOLUME_MOVING, "copying its memory")
                : RULING_WAIT;
 }
 
-static void copy_checkpoint(struct agent *a)
+static struct ruling copy_checkpoint(const struct agent_view *a, void *state)
 {
-    if (a->phase == AGENT_START && live_gate_has_turn(a) && a->live.next == LIVE_NONE &&
-        !a->live.error)
-        run_job(a, work_copy, done_copy);
+    const struct live_gate *gate = state;
+    if (a->phase == AGENT_START && live_gate_has_turn(a) && gate->next == LIVE_NONE && !gate->error)
+        return ask_for_job(a, work_copy, done_copy);
+    return RULING_GO;
 }
 
-const struct gate live_gate = {.ask = check_live, .step = step_live, .on_wait = copy_checkpoint};
+static int64_t live_due_ms(const struct agent_view *a, const void *state)
+{
+    const struct live_gate *gate = state;
+    (void)a;
+    return gate->retry_ms;
+}
+
+static void release_live(void *state)
+{
+    struct live_gate *gate = state;
+    free(gate->error);
+}
+
+const struct gate live_gate = {
+    .state_bytes = sizeof(struct live_gate),
+    .release = release_live,
+    .ask = check_live,
+    .has_trait = has_live_trait,
+    .due_ms = live_due_ms,
+    .on[ON_STEP] = step_live,
+    .on[ON_WAIT] = copy_checkpoint,
+    .on_adopted = on_live_adopted,
+    .on_polled = on_live_polled,
+    .on_started = on_live_started,
+};

@@ -34,7 +34,7 @@ bool restore_gate_on_change(struct daemon *d, uint64_t tables)
     return true;
 }
 
-static char *describe_wait(const struct agent *a, const struct offsite_restore *row)
+static char *describe_wait(const struct agent_view *a, const struct offsite_restore *row)
 {
     if (row->origin == ORIGIN_MOVE)
         return str_printf("the move of %s", row->destination);
@@ -49,8 +49,10 @@ static char *describe_wait(const struct agent *a, const struct offsite_restore *
                       *error ? "; last error: " : "", error);
 }
 
-static struct ruling check_restore(const struct agent *a, enum gate_stage stage)
+static struct ruling check_restore(const struct agent_view *a, const void *state,
+                                   enum gate_stage stage)
 {
+    (void)state;
     if (stage == STAGE_WANTED || stage >= STAGE_STOP)
         return RULING_GO;
     const enum restore_stage at = stage == STAGE_FETCH ? RESTORE_BEFORE_FETCH
@@ -84,7 +86,7 @@ bool restore_gate_is_quiet(struct daemon *d, int64_t id)
     size_t n;
     bool quiet = reconcile_has_read(d->task->reconcile);
     /* A fetch that began before the gate closed may be writing the deploy's files. */
-    for (const struct agent *a = reconcile_agents(d->task->reconcile); a && quiet; a = a->next)
+    for (const struct agent_view *a = reconcile_agents(d->task->reconcile); a && quiet; a = a->next)
         if (agent_may_run(a) || a->busy)
             quiet = !restore_waits_find(restore_gate_waits(d), id, &a->task, &a->spec,
                                         agent_may_run(a) ? RESTORE_WHILE_RUNNING

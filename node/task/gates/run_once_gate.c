@@ -4,11 +4,13 @@
  * such work finish once it runs, but may stop it while it is only waiting.
  */
 #include "base/reason.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "store/task/run_once.h"
 
-static struct ruling check_once(const struct agent *a, enum gate_stage stage)
+static struct ruling check_once(const struct agent_view *a, const void *state,
+                                enum gate_stage stage)
 {
+    (void)state;
     const bool said_waiting = a->state == TASK_WAITING && a->reason != REASON_READY;
     const bool row_waits = a->task.state == TASK_WAITING && !task_may_be_working(&a->task);
     if (stage != STAGE_START || (!said_waiting && !row_waits) || a->run_goes_on ||

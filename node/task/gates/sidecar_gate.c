@@ -5,35 +5,47 @@
 #include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/task/agent/agent.h"
-#include "node/task/agent/agent_init_containers.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/agent/task_init_and_scratch.h"
 #include "node/task/daemon_state_for_tasks.h"
+#include "node/task/gates/init_gate.h"
 #include "node/task/reconcile.h"
 #include "store/spec/lifecycle.h"
 
-int sidecar_gate_place(const struct agent *a)
+struct sidecar_gate {
+    int64_t next_step; /* in the phase START: the init container that comes next */
+    bool knows_next_step;
+    int place; /* the last sidecar_gate_place(), for when its host is gone */
+};
+
+static const struct sidecar_gate *sidecars_of(const struct agent_view *a)
 {
-    const struct agent *host = a->spec.sidecar && !agent_joins_processes(a) ? agent_host(a) : NULL;
+    return gate_state(a, &sidecar_gate);
+}
+
+int sidecar_gate_place(const struct agent_view *a)
+{
+    const struct agent_view *host =
+        a->spec.sidecar && !agent_joins_processes(a) ? agent_host(a) : NULL;
     if (!host)
-        return a->sidecar_place;
+        return sidecars_of(a)->place;
     const struct early_sidecar *early = spec_early_sidecar(&host->spec, a->task.service);
     return early ? (int)(early - host->spec.lifecycle.early_sidecars) + 1 : 0;
 }
 
-static bool is_ready(const struct agent *a)
+static bool is_ready(const struct agent_view *a)
 {
-    return a->health == HEALTH_NONE || a->health == HEALTH_HEALTHY;
+    return a->health->status == HEALTH_NONE || a->health->status == HEALTH_HEALTHY;
 }
 
-static bool has_started(const struct agent *a)
+static bool has_started(const struct agent_view *a)
 {
-    return a->health != HEALTH_STARTING ||
-           (!a->hooks && (a->startup_passed || !health_is_checked(&a->spec.startup)));
+    return a->health->status != HEALTH_STARTING ||
+           (!a->hooks && (a->health->startup_passed || !health_is_checked(&a->spec.startup)));
 }
 
 /* False if a user has stopped or removed the sidecar @name, or has taken it off the lists. */
-static bool is_expected(const struct agent *host, const char *name)
+static bool is_expected(const struct agent_view *host, const char *name)
 {
     struct store *store = host->daemon->store;
     cleanup_of(service) struct service sidecar = {0};
@@ -43,10 +55,11 @@ static bool is_expected(const struct agent *host, const char *name)
            store_task_spec(store, &host->task, &spec) == 0 && spec_needs_sidecar(&spec, name);
 }
 
-static bool awaits(const struct agent *host, const char *name,
-                   bool (*is_there)(const struct agent *a))
+static bool awaits(const struct agent_view *host, const char *name,
+                   bool (*is_there)(const struct agent_view *a))
 {
-    for (const struct agent *a = reconcile_agents(host->daemon->task->reconcile); a; a = a->next) {
+    for (const struct agent_view *a = reconcile_agents(host->daemon->task->reconcile); a;
+         a = a->next) {
         const bool runs = a->phase == AGENT_RUN && a->has_netns && a->step == 0;
         if (a->task.network_task == host->task_id && str_equal(a->task.service, name) &&
             (a->task.stopped || a->state == TASK_COMPLETE || (runs && is_there(a))))
@@ -55,7 +68,7 @@ static bool awaits(const struct agent *host, const char *name,
     return is_expected(host, name);
 }
 
-const char *sidecar_gate_find_unready(const struct agent *a)
+const char *sidecar_gate_find_unready(const struct agent_view *a)
 {
     for (size_t i = 0; i < a->spec.lifecycle.ready_with_n; i++)
         if (awaits(a, a->spec.lifecycle.ready_with[i], is_ready))
@@ -71,42 +84,44 @@ static bool comes_before(const struct early_sidecar *early, int64_t step)
 }
 
 /* Wait for those of the first @n early sidecars of @host that come before its next step. */
-static struct ruling wait_for_first(const struct agent *host, size_t n)
+static struct ruling wait_for_first(const struct agent_view *host, size_t n)
 {
     const struct early_sidecar *list = host->spec.lifecycle.early_sidecars;
-    for (size_t i = 0; i < n && comes_before(&list[i], host->next_step); i++)
+    for (size_t i = 0; i < n && comes_before(&list[i], sidecars_of(host)->next_step); i++)
         if (awaits(host, list[i].service, has_started))
             return ruling_of(GATE_WAIT, REASON_WAITING_FOR_DEPENDENCY,
                              "waits for the sidecar %s to start", list[i].service);
     return RULING_GO;
 }
 
-static struct ruling check_turn(const struct agent *host, size_t at)
+static struct ruling check_turn(const struct agent_view *host, size_t at)
 {
     const struct early_sidecar *early = &host->spec.lifecycle.early_sidecars[at];
     const bool has_run = agent_is_running(host) || host->phase == AGENT_DELAY;
     if (host->has_netns && has_run && comes_before(early, host->step))
         return RULING_GO;
-    if (host->phase == AGENT_START && host->knows_next_step && comes_before(early, host->next_step))
+    if (host->phase == AGENT_START && sidecars_of(host)->knows_next_step &&
+        comes_before(early, sidecars_of(host)->next_step))
         return wait_for_first(host, at);
     return ruling_of(GATE_WAIT, REASON_WAITING_FOR_DEPENDENCY,
                      "waits for its turn in the start of %s", host->task.service);
 }
 
-static struct ruling check_sidecars(const struct agent *a, enum gate_stage stage)
+static struct ruling check_sidecars(const struct agent_view *a, const void *state,
+                                    enum gate_stage stage)
 {
+    const struct sidecar_gate *gate = state;
     const int place = stage == STAGE_CREATE || stage == STAGE_START ? sidecar_gate_place(a) : 0;
     const size_t n = a->spec.lifecycle.early_sidecars_n;
     if (place > 0)
         return agent_host(a) ? check_turn(agent_host(a), (size_t)place - 1) : RULING_WAIT;
     if (stage != STAGE_START || n == 0)
         return RULING_GO;
-    return a->knows_next_step ? wait_for_first(a, n) : RULING_WAIT;
+    return gate->knows_next_step ? wait_for_first(a, n) : RULING_WAIT;
 }
 
 /* Only the runtime knows which init containers have run since the last boot. */
 struct step_job {
-    struct agent *agent;
     struct runtime *runtime;
     char *id;
     struct spec spec;
@@ -121,49 +136,54 @@ static void work_read(void *arg)
     task_pod_next_step(job->runtime, job->id, &job->spec, job->skips_shared, &job->step, &job->err);
 }
 
-static void done_read(void *arg)
+static struct ruling done_read(const struct agent_view *a, void *state, void *arg)
 {
+    struct sidecar_gate *gate = state;
     cleanup_free struct step_job *job = arg;
-    struct agent *a = job->agent;
     record_release(&spec_type, &job->spec);
     free(job->id);
-    a->busy = false;
-    a->next_step = job->step;
-    a->knows_next_step = job->err.code == 0;
+    gate->next_step = job->step;
+    gate->knows_next_step = job->err.code == 0;
     if (a->daemon->stopping)
-        return;
-    if (job->err.code != 0)
-        agent_on_created(a, &job->err);
+        return RULING_GO;
     reconcile_wake(a->daemon->task->reconcile);
+    return job->err.code == 0 ? RULING_GO : ruling_of_error(&job->err);
 }
 
-static void read_next_step(struct agent *a)
+static struct ruling read_next_step(const struct agent_view *a, void *state)
 {
-    if (a->phase != AGENT_START || a->knows_next_step || a->spec.lifecycle.early_sidecars_n == 0)
-        return;
+    struct sidecar_gate *gate = state;
+    if (a->phase != AGENT_START || gate->knows_next_step || a->spec.lifecycle.early_sidecars_n == 0)
+        return RULING_GO;
     struct step_job *job = mem_alloc(1, sizeof(*job));
-    *job = (struct step_job){.agent = a,
-                             .runtime = a->daemon->runtime,
+    *job = (struct step_job){.runtime = a->daemon->runtime,
                              .id = str_copy(a->id),
-                             .skips_shared = agent_steps_skips_shared(a)};
+                             .skips_shared = init_gate_skips_shared(a)};
     record_copy(&spec_type, &a->spec, &job->spec);
-    a->busy = true;
-    daemon_job(a->daemon, POOL_GENERAL, work_read, done_read, job);
+    return (struct ruling){.job = {POOL_GENERAL, work_read, done_read, job}};
 }
 
-static void forget_next_step(struct agent *a)
+static struct ruling forget_next_step(const struct agent_view *a, void *state)
 {
-    a->knows_next_step = false;
+    struct sidecar_gate *gate = state;
+    (void)a;
+    gate->knows_next_step = false;
+    return RULING_GO;
 }
 
-static void step_sidecars(struct agent *a)
+static struct ruling step_sidecars(const struct agent_view *a, void *state)
 {
-    a->sidecar_place = sidecar_gate_place(a);
+    struct sidecar_gate *gate = state;
+    gate->place = sidecar_gate_place(a);
     if (a->phase != AGENT_START)
-        forget_next_step(a);
+        gate->knows_next_step = false;
+    return RULING_GO;
 }
 
-const struct gate sidecar_gate = {.ask = check_sidecars,
-                                  .step = step_sidecars,
-                                  .on_wait = read_next_step,
-                                  .on_start = forget_next_step};
+const struct gate sidecar_gate = {
+    .state_bytes = sizeof(struct sidecar_gate),
+    .ask = check_sidecars,
+    .on[ON_STEP] = step_sidecars,
+    .on[ON_WAIT] = read_next_step,
+    .on[ON_START] = forget_next_step,
+};

@@ -17,14 +17,14 @@
 
 #include <stdbool.h>
 
-struct agent;
+struct agent_view;
 
 /* Return the position of @a among the early sidecars of its host, counted from 1. Returns 0 if @a
  * is not an early sidecar. */
-int sidecar_gate_place(const struct agent *a);
+int sidecar_gate_place(const struct agent_view *a);
 
 /* Return the name of a sidecar that is not ready yet, and that must be healthy before @a counts as
  * healthy. Returns NULL if there is none. The name is borrowed. */
-const char *sidecar_gate_find_unready(const struct agent *a);
+const char *sidecar_gate_find_unready(const struct agent_view *a);
 
 #endif

@@ -15,7 +15,7 @@
 #include "store/task/task_outdated.h"
 
 /* True if @sidecar has started before @a, which is its host or another sidecar of that. */
-static bool is_earlier_sidecar(const struct agent *sidecar, const struct agent *a)
+static bool is_earlier_sidecar(const struct agent_view *sidecar, const struct agent_view *a)
 {
     if (sidecar->task.network_task != (a->task.network_task ?: a->task_id))
         return false;
@@ -24,16 +24,16 @@ static bool is_earlier_sidecar(const struct agent *sidecar, const struct agent *
 }
 
 /* The scheduler may end a sidecar before its host if their service is stopped or scaled down. */
-static bool ends_with_host(const struct agent *sidecar)
+static bool ends_with_host(const struct agent_view *sidecar)
 {
-    const struct agent *host = agent_host(sidecar);
+    const struct agent_view *host = agent_host(sidecar);
     cleanup_of(service) struct service service = {0};
     return !host || agent_should_end(host) ||
            (store_get(host->daemon->store, TABLE_SERVICE, host->task.service_id, &service) == 0 &&
             slot_is_unwanted(&service, host->task.slot));
 }
 
-static bool are_suspended_together(const struct agent *a, const struct agent *b)
+static bool are_suspended_together(const struct agent_view *a, const struct agent_view *b)
 {
     const struct ruling of_a = gates_judge_run(a), of_b = gates_judge_run(b);
     return of_a.verdict == GATE_SUSPEND && of_b.verdict == GATE_SUSPEND &&
@@ -42,8 +42,8 @@ static bool are_suspended_together(const struct agent *a, const struct agent *b)
 
 static bool task_stops_before(const void *items, size_t first_at, size_t then_at)
 {
-    const struct agent *const *agents = items;
-    const struct agent *first = agents[first_at], *then = agents[then_at];
+    const struct agent_view *const *agents = items;
+    const struct agent_view *first = agents[first_at], *then = agents[then_at];
     if (!agent_is_running(first))
         return false;
     if (is_earlier_sidecar(then, first))
@@ -58,19 +58,21 @@ static bool task_stops_before(const void *items, size_t first_at, size_t then_at
                              then->task.service);
 }
 
-static bool waits_for_other_stop(const struct agent *a)
+static bool waits_for_other_stop(const struct agent_view *a)
 {
-    cleanup_free const struct agent **agents = NULL;
+    cleanup_free const struct agent_view **agents = NULL;
     size_t n = 0;
     ARRAY_ADD(agents, n) = a;
-    for (const struct agent *b = reconcile_agents(a->daemon->task->reconcile); b; b = b->next)
+    for (const struct agent_view *b = reconcile_agents(a->daemon->task->reconcile); b; b = b->next)
         if (b != a)
             ARRAY_ADD(agents, n) = b;
     return stop_must_wait(agents, n, 0, task_stops_before);
 }
 
-static struct ruling check_stop_order(const struct agent *a, enum gate_stage stage)
+static struct ruling check_stop_order(const struct agent_view *a, const void *state,
+                                      enum gate_stage stage)
 {
+    (void)state;
     if (stage == STAGE_REMOVE &&
         shared_network_is_needed(reconcile_agents(a->daemon->task->reconcile), a))
         return RULING_WAIT;

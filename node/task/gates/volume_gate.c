@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "store/replication/replication.h"
@@ -18,8 +18,10 @@ bool volume_gate_is_open(const struct daemon *d, const struct volume *volume)
            d->task->copy_is_mounted(d->task->copies, volume);
 }
 
-static struct ruling check_volumes(const struct agent *a, enum gate_stage stage)
+static struct ruling check_volumes(const struct agent_view *a, const void *state,
+                                   enum gate_stage stage)
 {
+    (void)state;
     if (stage != STAGE_CREATE && stage != STAGE_START)
         return RULING_GO;
     for (size_t i = 0; i < a->spec.mounts_n; i++) {
@@ -45,7 +47,7 @@ bool volume_gate_is_in_use(const struct daemon *d, const char *name)
 {
     if (!reconcile_has_read(d->task->reconcile))
         return true;
-    for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next)
+    for (const struct agent_view *a = reconcile_agents(d->task->reconcile); a; a = a->next)
         for (size_t i = 0; i < a->spec.mounts_n && agent_may_run(a); i++)
             if (a->spec.mounts[i].kind == MOUNT_VOLUME && str_equal(a->spec.mounts[i].source, name))
                 return true;

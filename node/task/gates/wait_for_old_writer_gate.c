@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "store/storage/storage.h"
@@ -22,9 +22,10 @@ static bool is_removed(struct store *store, int64_t service_id)
     return store_get(store, TABLE_SERVICE, service_id, &service) < 0 || service.removed;
 }
 
-static struct ruling check_this_node(const struct agent *a)
+static struct ruling check_this_node(const struct agent_view *a)
 {
-    for (const struct agent *b = reconcile_agents(a->daemon->task->reconcile); b; b = b->next) {
+    for (const struct agent_view *b = reconcile_agents(a->daemon->task->reconcile); b;
+         b = b->next) {
         if (b->task.service_id == a->task.service_id || b->spec.mounts_n == 0 || b->run == 0 ||
             !agent_may_run(b))
             continue;
@@ -53,7 +54,7 @@ static bool runs_elsewhere(const struct daemon *d, const struct service *service
 }
 
 /* A volume on a file server can have a writer on any node. */
-static struct ruling check_other_nodes(const struct agent *a, const struct mount_spec *mount)
+static struct ruling check_other_nodes(const struct agent_view *a, const struct mount_spec *mount)
 {
     cleanup_of(volume) struct volume volume = {0};
     struct ruling ruling = RULING_GO;
@@ -75,8 +76,10 @@ static struct ruling check_other_nodes(const struct agent *a, const struct mount
     return ruling;
 }
 
-static struct ruling check_writers(const struct agent *a, enum gate_stage stage)
+static struct ruling check_writers(const struct agent_view *a, const void *state,
+                                   enum gate_stage stage)
 {
+    (void)state;
     if (stage != STAGE_START || a->run > 0 || !spec_writes_storage(&a->spec))
         return RULING_GO;
     struct ruling ruling = check_this_node(a);

@@ -5,7 +5,7 @@
 #include "base/time/clock.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/health/early_success.h"
 #include "node/task/health/probe.h"
@@ -23,7 +23,7 @@ enum {
 };
 
 struct check_job {
-    struct agent *agent;
+    struct health *owner;
     struct runtime *runtime;
     char id[24];
     int64_t run;
@@ -109,7 +109,7 @@ static char *describe_failure(const struct check_job *job)
     return text;
 }
 
-static void hand_over(struct agent *a, const struct check_job *job)
+static void hand_over(struct health *h, const struct check_job *job)
 {
     const int code = job->err.code;
     const enum check_verdict verdict = code == ERR_BUSY                   ? CHECK_SKIPPED
@@ -117,7 +117,7 @@ static void hand_over(struct agent *a, const struct check_job *job)
                                                                           : CHECK_FAILED;
     cleanup_free char *message = verdict == CHECK_FAILED ? describe_failure(job) : NULL;
     job->done(
-        a, &(struct check_result){.verdict = verdict,
+        h, &(struct check_result){.verdict = verdict,
                                   .is_missing = job->exit_code == EXIT_CANNOT_RUN ||
                                                 job->exit_code == EXIT_NOT_FOUND,
                                   .message = message,
@@ -130,10 +130,10 @@ static void hand_over(struct agent *a, const struct check_job *job)
 static void on_done(void *arg)
 {
     struct check_job *job = arg;
-    struct agent *a = job->agent;
-    a->checking = false;
-    if (!a->daemon->stopping && a->phase == AGENT_RUN && a->run == job->run)
-        hand_over(a, job);
+    struct health *h = job->owner;
+    h->view.is_checking = false;
+    if (!h->of->daemon->stopping && h->of->phase == AGENT_RUN && h->of->run == job->run)
+        hand_over(h, job);
     for (size_t i = 0; job->argv && job->argv[i]; i++)
         free(job->argv[i]);
     free(job->argv);
@@ -142,12 +142,12 @@ static void on_done(void *arg)
     secret_mask_free(job->mask);
     buf_release(&job->output);
     free(job);
-    if (!a->daemon->stopping)
-        reconcile_wake(a->daemon->task->reconcile);
+    if (!h->of->daemon->stopping)
+        reconcile_wake(h->of->daemon->task->reconcile);
 }
 
 /* At the task's own address, in its own namespace. */
-static void aim(const struct agent *a, const struct health_spec *health, struct probe *probe)
+static void aim(const struct agent_view *a, const struct health_spec *health, struct probe *probe)
 {
     bool own = a->task.addresses_n > 0 && !a->spec.options.network_host;
     *probe = (struct probe){
@@ -166,30 +166,30 @@ static void aim(const struct agent *a, const struct health_spec *health, struct 
         record_copy(&pair_type, &health->headers[i], &LIST_ADD(probe->headers));
 }
 
-void check_run(struct agent *a, const struct health_spec *health, const char *name, check_cb done)
+void check_run(struct health *h, const struct health_spec *health, const char *name, check_cb done)
 {
-    check(!a->checking);
+    check(!h->view.is_checking);
     struct check_job *job = mem_alloc(1, sizeof(*job));
-    *job = (struct check_job){.agent = a,
-                              .runtime = a->daemon->runtime,
-                              .run = a->run,
+    *job = (struct check_job){.owner = h,
+                              .runtime = h->of->daemon->runtime,
+                              .run = h->of->run,
                               .name = name,
                               .done = done,
                               .timeout_ms =
                                   health->timeout_ms ? health->timeout_ms : TIMEOUT_DEFAULT_MS,
                               .started_ms = clock_wall_ms()};
-    memcpy(job->id, a->id, sizeof(job->id));
+    memcpy(job->id, h->of->id, sizeof(job->id));
     if (health->probe == PROBE_COMMAND) {
-        job->mask = secret_mask_new(a->daemon, &a->spec);
+        job->mask = secret_mask_new(h->of->daemon, &h->of->spec);
         job->argv = mem_alloc(health->test_n + 1, sizeof(char *));
         for (size_t i = 0; i < health->test_n; i++)
             job->argv[i] = str_copy(health->test[i]);
     } else {
-        aim(a, health, &job->probe);
+        aim(h->of, health, &job->probe);
     }
-    if (health == &a->check && !a->was_healthy && !sleep_is_hidden(a) &&
-        early_success_is_possible(&a->spec, health))
-        job->sockets = task_sockets_new(a, true);
-    a->checking = true;
-    daemon_job(a->daemon, POOL_CHECKS, work, on_done, job);
+    if (health == &h->view.check && !h->was_healthy && !sleep_is_hidden(h->of) &&
+        early_success_is_possible(&h->of->spec, health))
+        job->sockets = task_sockets_new(h->of, true);
+    h->view.is_checking = true;
+    daemon_job(h->of->daemon, POOL_CHECKS, work, on_done, job);
 }

@@ -3,7 +3,7 @@
  * check - runs one health or liveness check of a task: a command in its container, or a probe from
  * outside.
  *
- * A task's agent (agent.h) runs one check at a time, and agent.checking is set meanwhile. health.c
+ * A task's agent (agent.h) runs one check at a time, and is_checking is set meanwhile. health.c
  * and liveness.h decide when to check, and what to do with the result. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_HEALTH_CHECK_H
@@ -11,7 +11,7 @@
 
 #include "store/spec/spec.h"
 
-struct agent;
+struct health;
 struct task_sockets;
 
 enum check_verdict {
@@ -33,12 +33,12 @@ struct check_result {
     const struct task_sockets *sockets;
 };
 
-typedef void (*check_cb)(struct agent *a, const struct check_result *result);
+typedef void (*check_cb)(struct health *h, const struct check_result *result);
 
 /* Start the check @health in the background. @health is copied. @name is what messages call the
  * check, such as "health check", and must stay valid until the check ends. @done is called only if
  * the container has not stopped or restarted meanwhile. */
-void check_run(struct agent *a, const struct health_spec *health, const char *name, check_cb done);
+void check_run(struct health *h, const struct health_spec *health, const char *name, check_cb done);
 
 /* Return the interval of @health, or the default if it sets none. */
 int64_t check_interval_ms(const struct health_spec *health);

@@ -13,14 +13,19 @@
 
 #include "node/task/health/task_sockets.h"
 
-/* Call this when the container of @a has started. */
-void inherited_ports_begin(struct agent *a);
+struct health;
+
+/* Call this when the container of @h has started. */
+void inherited_ports_begin(struct health *h);
 
 /* Return a question for task_sockets_read() if one is due, or else NULL. The caller passes the
  * answer to inherited_ports_on_read(), and frees it. */
-struct task_sockets *inherited_ports_question(const struct agent *a);
+struct task_sockets *inherited_ports_question(const struct health *h);
 
-/* Update a->listening and a->ports.awaited. This may bring the next poll of @a forward. */
-void inherited_ports_on_read(struct agent *a, const struct task_sockets *sockets);
+/* Update h->listening and h->ports.awaited. This may bring the next poll of @h forward. */
+void inherited_ports_on_read(struct health *h, const struct task_sockets *sockets);
+
+/* Call this when h->listening is reported to the cluster. */
+void inherited_ports_on_reported(struct health *h);
 
 #endif

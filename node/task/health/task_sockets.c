@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/health/port_check.h"
 #include "node/task/health/port_list.h"
@@ -27,9 +27,10 @@ enum {
 
 /* --- the question ----------------------------------------------------------------------------- */
 
-static bool hosts_others(const struct agent *a)
+static bool hosts_others(const struct agent_view *a)
 {
-    const struct agent *other = a->task_id ? reconcile_agents(a->daemon->task->reconcile) : NULL;
+    const struct agent_view *other =
+        a->task_id ? reconcile_agents(a->daemon->task->reconcile) : NULL;
     while (other && other->task.network_task != a->task_id)
         other = other->next;
     return other != NULL;
@@ -47,7 +48,7 @@ static void add_served_ports(const struct spec *spec, struct buf *list)
         port_list_add(list, spec->ports[i].target, spec->ports[i].protocol == PROTOCOL_UDP);
 }
 
-struct task_sockets *task_sockets_new(const struct agent *a, bool wants_details)
+struct task_sockets *task_sockets_new(const struct agent_view *a, bool wants_details)
 {
     const bool is_host = hosts_others(a);
     struct task_sockets *sockets = mem_alloc(1, sizeof(*sockets));

@@ -12,7 +12,7 @@
 
 #include "store/model.h"
 
-struct agent;
+struct agent_view;
 struct runtime;
 
 enum {
@@ -34,7 +34,7 @@ struct task_sockets {
 };
 
 /* Return the question about the task of @a. Loop thread. */
-struct task_sockets *task_sockets_new(const struct agent *a, bool wants_details);
+struct task_sockets *task_sockets_new(const struct agent_view *a, bool wants_details);
 
 /* Free @sockets, which may be NULL. */
 void task_sockets_free(struct task_sockets *sockets);

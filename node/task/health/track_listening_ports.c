@@ -16,61 +16,62 @@ enum {
     OPENING_POLL_PART = 8, /* of the time that it has run, if that is longer */
 };
 
-static bool has_own_ports(const struct agent *a)
+static bool has_own_ports(const struct agent_view *a)
 {
     return a->task.addresses_n > 0 || (a->task.network_task != 0 && !a->spec.options.network_host);
 }
 
-void listening_begin(struct agent *a)
+void listening_begin(struct health *h)
 {
-    if (sleep_is_hidden(a)) /* its requests are held until it listens */
+    if (sleep_is_hidden(h->of)) /* its requests are held until it listens */
         return;
-    struct port_check *ports = has_own_ports(a) ? port_check_new(&a->spec, NULL, 0, "") : NULL;
-    a->ports = (struct task_ports){.closed = ports ? (int64_t)ports->ports_n : 0};
+    struct port_check *ports =
+        has_own_ports(h->of) ? port_check_new(&h->of->spec, NULL, 0, "") : NULL;
+    h->ports = (struct task_ports){.closed = ports ? (int64_t)ports->ports_n : 0};
     port_check_free(ports);
-    inherited_ports_begin(a);
+    inherited_ports_begin(h);
 }
 
-void listening_poll_soon(struct agent *a)
+void listening_poll_soon(struct health *h)
 {
     const int64_t now = clock_boot_ms();
-    a->poll_ms =
-        MIN(a->poll_ms, now + MAX(OPENING_POLL_MS, (now - a->started_ms) / OPENING_POLL_PART));
+    agent_on_port_expected(
+        h->agent, now + MAX(OPENING_POLL_MS, (now - h->of->started_ms) / OPENING_POLL_PART));
 }
 
 /* While a health check has not passed, that says more than the ports do. A sleeper's ports cannot
  * change. */
-struct port_check *listening_check_new(struct agent *a)
+struct port_check *listening_check_new(struct health *h)
 {
     const int64_t now = clock_boot_ms();
-    const bool is_opening = a->health == HEALTH_NONE && a->ports.closed > 0;
-    const bool serves = a->health == HEALTH_NONE || a->health == HEALTH_HEALTHY;
+    const bool is_opening = h->view.status == HEALTH_NONE && h->ports.closed > 0;
+    const bool serves = h->view.status == HEALTH_NONE || h->view.status == HEALTH_HEALTHY;
     int64_t auth_ports[PORT_CHECK_MAX];
-    if (a->phase != AGENT_RUN || !serves || sleep_is_resting(a) || !has_own_ports(a) ||
-        (now < a->problem.ports_due_ms && !is_opening))
+    if (h->of->phase != AGENT_RUN || !serves || sleep_is_resting(h->of) || !has_own_ports(h->of) ||
+        (now < h->problem->ports_due_ms && !is_opening))
         return NULL;
-    a->problem.ports_due_ms = now + PORTS_AGAIN_MS;
+    h->problem->ports_due_ms = now + PORTS_AGAIN_MS;
     const size_t n =
-        auth_users_ports(a->daemon->store, a->task.service_id, auth_ports, PORT_CHECK_MAX);
-    struct port_check *ports = port_check_new(&a->spec, auth_ports, n, a->netns);
+        auth_users_ports(h->of->daemon->store, h->of->task.service_id, auth_ports, PORT_CHECK_MAX);
+    struct port_check *ports = port_check_new(&h->of->spec, auth_ports, n, h->of->netns);
     if (!ports) { /* the site that asked for a port may be gone */
-        agent_problem_on_ports(&a->problem, &(struct task_problem){0}, false, now);
-        a->ports.open = a->ports.closed = 0;
+        agent_problem_on_ports(h->problem, &(struct task_problem){0}, false, now);
+        h->ports.open = h->ports.closed = 0;
     }
     return ports;
 }
 
-void listening_on_checked(struct agent *a, const struct port_check *ports)
+void listening_on_checked(struct health *h, const struct port_check *ports)
 {
     const int64_t now = clock_boot_ms(), all = (int64_t)ports->ports_n;
     if (!ports->done) {
-        a->ports = (struct task_ports){0};
+        h->ports = (struct task_ports){0};
         return;
     }
-    agent_problem_on_ports(&a->problem, &ports->problem, ports->listens, now);
+    agent_problem_on_ports(h->problem, &ports->problem, ports->listens, now);
     /* A port that closes again may be a reload, which must not take the task out of service. */
-    a->ports.open = MIN(all, MAX(a->ports.open, (int64_t)ports->open_n));
-    a->ports.closed = all - a->ports.open;
-    if (a->ports.closed > 0 && a->health == HEALTH_NONE)
-        listening_poll_soon(a);
+    h->ports.open = MIN(all, MAX(h->ports.open, (int64_t)ports->open_n));
+    h->ports.closed = all - h->ports.open;
+    if (h->ports.closed > 0 && h->view.status == HEALTH_NONE)
+        listening_poll_soon(h);
 }

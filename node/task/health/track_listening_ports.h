@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * track_listening_ports - tracks which of its ports a task listens on, in a->ports. @a is the
- * agent, the state machine that runs the task.
+ * track_listening_ports - tracks which of its ports a task listens on, in h->ports.
  *
  * A new container is checked often until all its ports are open, because the task that it replaces
  * keeps running until then. Later checks only look for problems (agent_problem.h). Loop thread.
@@ -11,21 +10,21 @@
 
 #include <stdint.h>
 
-struct agent;
+struct health;
 struct port_check;
 
-/* Call this when the container of @a has started. It marks all its ports as closed. */
-void listening_begin(struct agent *a);
+/* Call this when the container of @h has started. It marks all its ports as closed. */
+void listening_begin(struct health *h);
 
-/* Bring the next poll of @a forward, because a port is about to open. */
-void listening_poll_soon(struct agent *a);
+/* Bring the next poll of @h forward, because a port is about to open. */
+void listening_poll_soon(struct health *h);
 
-/* Return a new check of the ports of @a if one is due, or else NULL. The caller runs it with
+/* Return a new check of the ports of @h if one is due, or else NULL. The caller runs it with
  * port_check_run(), passes it to listening_on_checked(), and frees it with port_check_free(). */
-struct port_check *listening_check_new(struct agent *a);
+struct port_check *listening_check_new(struct health *h);
 
-/* Update the ports and problems of @a from the finished check @ports. This may bring the next poll
- * of @a forward. */
-void listening_on_checked(struct agent *a, const struct port_check *ports);
+/* Update the ports and problems of @h from the finished check @ports. This may bring the next poll
+ * of @h forward. */
+void listening_on_checked(struct health *h, const struct port_check *ports);
 
 #endif

@@ -9,7 +9,7 @@
 #include "node/cluster/member/space.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/history/history_budget.h"
 #include "runtime/container/inspect/log.h"
@@ -88,7 +88,7 @@ bool task_history_service_of(const struct daemon *d, const struct earlier_task *
 
 /* --- tasks that end --------------------------------------------------------------------------- */
 
-void task_history_describe(const struct agent *a, struct earlier_task *ret)
+void task_history_describe(const struct agent_view *a, struct earlier_task *ret)
 {
     const struct daemon *d = a->daemon;
     const struct task *task = &a->task;
@@ -117,27 +117,27 @@ void task_history_describe(const struct agent *a, struct earlier_task *ret)
                                  .stopped = service.stopped};
 }
 
-static void describe_status(const struct agent *a, struct earlier_task *task)
+static void describe_status(const struct agent_view *a, struct earlier_task *task)
 {
     const bool was_failing =
         a->state == TASK_WAITING && (a->failures > 0 || (a->attempts > 0 && a->exit_code != 0));
     task->runs = a->run;
     task->exit_code = a->exit_code;
     task->ended_ms = clock_wall_ms();
-    if (task_is_terminal(a->state) || was_failing || a->health == HEALTH_UNHEALTHY ||
+    if (task_is_terminal(a->state) || was_failing || a->health->status == HEALTH_UNHEALTHY ||
         a->reason == REASON_UNHEALTHY) {
         task->state = task_is_terminal(a->state) ? a->state : TASK_FAILED;
         task->message = str_copy(a->message);
         task->reason = str_copy(reason_name(a->reason));
-    } else if (a->problem.last_failure) {
-        task->message = str_printf("last failure: %s", a->problem.last_failure);
+    } else if (a->problem->last_failure) {
+        task->message = str_printf("last failure: %s", a->problem->last_failure);
     } else if (*a->last_words) {
         task->message = str_copy(a->last_words);
         task->reason = str_copy(reason_name(a->last_words_reason));
     }
 }
 
-void task_history_begin(const struct agent *a, struct earlier_task *ret)
+void task_history_begin(const struct agent_view *a, struct earlier_task *ret)
 {
     task_history_describe(a, ret);
     if (ret->task_id == 0 || (!ret->stopped && space_is_short(a->daemon))) {

@@ -19,7 +19,7 @@
 
 #include "node/task/history/ended_task_log.h"
 
-struct agent;
+struct agent_view;
 struct daemon;
 
 /* Load the history of this node, and keep it within its limits from now on. */
@@ -28,12 +28,12 @@ void task_history_start(struct daemon *d);
 /* Describe the task of the agent @a in *@ret, for earlier_task_note(). The fields about its end are
  * not set. *@ret is zeroed if the history does not keep this kind of task. The caller releases
  * *@ret. */
-void task_history_describe(const struct agent *a, struct earlier_task *ret);
+void task_history_describe(const struct agent_view *a, struct earlier_task *ret);
 
 /* Describe the ended task of @a in *@ret, as task_history_describe() does, and also how it ended.
  * Add it to the history at once, because the cluster's state may have forgotten it already. On a
  * full disk, only the tasks of a stopped service are kept. */
-void task_history_begin(const struct agent *a, struct earlier_task *ret);
+void task_history_begin(const struct agent_view *a, struct earlier_task *ret);
 
 /* Store a copy of @task in the history, after earlier_task_keep() or earlier_task_keep_stray() has
  * filled it in. */

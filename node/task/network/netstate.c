@@ -168,16 +168,17 @@ static bool is_internal(const struct netstate *net, int64_t id)
 }
 
 /* A task without networks has a namespace of its own and nothing in it. */
-static bool is_endpoint(const struct agent *agents, const struct agent *a)
+static bool is_endpoint(const struct agent_view *agents, const struct agent_view *a)
 {
     return a->task.addresses_n > 0 && shared_network_is_up(agents, a);
 }
 
 /* Of tasks here with one address, which its service asks for by number, the one that is to run has
  * it; of several the newest. */
-static bool gives_way(const struct agent *agents, const struct agent *a, const char *address)
+static bool gives_way(const struct agent_view *agents, const struct agent_view *a,
+                      const char *address)
 {
-    for (const struct agent *other = agents; other; other = other->next) {
+    for (const struct agent_view *other = agents; other; other = other->next) {
         if (other == a || other->task.service_id != a->task.service_id ||
             !is_endpoint(agents, other))
             continue;
@@ -201,7 +202,7 @@ static bool asks_for_name(const struct spec *spec, const char *name)
 
 /* Name the interface for address number @i of @a. Internal networks come last, because scripts
  * expect the default route on eth0. */
-static void name_interface(const struct netstate *net, const struct agent *a, size_t i,
+static void name_interface(const struct netstate *net, const struct agent_view *a, size_t i,
                            bool eth_lans, char out[NETWORK_LINK_NAME])
 {
     const char *given = i < a->spec.networks_n ? a->spec.networks[i].interface : NULL;
@@ -225,7 +226,7 @@ static void name_interface(const struct netstate *net, const struct agent *a, si
     }
 }
 
-static void add_interface(const struct netstate *net, const struct agent *a, size_t i,
+static void add_interface(const struct netstate *net, const struct agent_view *a, size_t i,
                           const struct network_prefix *prefix, bool eth_lans,
                           struct network_endpoint *e)
 {
@@ -239,8 +240,9 @@ static void add_interface(const struct netstate *net, const struct agent *a, siz
 }
 
 /* Those in networks that lead nowhere else come last: the first is what it is outside. */
-static void add_addresses(struct netstate *net, const struct agent *agents, const struct agent *a,
-                          bool internal, bool eth_lans, struct network_endpoint *e)
+static void add_addresses(struct netstate *net, const struct agent_view *agents,
+                          const struct agent_view *a, bool internal, bool eth_lans,
+                          struct network_endpoint *e)
 {
     const struct task_address *last = NULL;
     for (size_t i = 0; i < 2 * a->task.addresses_n; i++) {
@@ -265,7 +267,7 @@ static void add_addresses(struct netstate *net, const struct agent *agents, cons
 
 /* A fixed address, and its MAC, are the predecessor's until the task is released. A link that came
  * up before would not announce itself again, and switches would keep the old machine's port. */
-static bool awaits_address(const struct agent *a, const char *address)
+static bool awaits_address(const struct agent_view *a, const char *address)
 {
     for (size_t i = 0; i < a->spec.networks_n && a->task.desired == DESIRED_READY; i++)
         if (str_equal(a->spec.networks[i].address, address))
@@ -273,17 +275,17 @@ static bool awaits_address(const struct agent *a, const char *address)
     return false;
 }
 
-static bool is_stopped(const struct agent *a)
+static bool is_stopped(const struct agent_view *a)
 {
     return spec_is_standalone(&a->spec) && a->spec.solo.run == 0;
 }
 
 /* A link takes each MAC once. A stopped container leaves it to one that runs, or is newer. */
-static bool yields_mac(const struct agent *agents, const struct agent *a, const char *mac)
+static bool yields_mac(const struct agent_view *agents, const struct agent_view *a, const char *mac)
 {
     if (!*str_or_empty(mac) || !is_stopped(a))
         return false;
-    for (const struct agent *other = agents; other; other = other->next)
+    for (const struct agent_view *other = agents; other; other = other->next)
         for (size_t i = 0; i < other->spec.networks_n && is_endpoint(agents, other); i++)
             if (str_equal(other->spec.networks[i].mac, mac) &&
                 (!is_stopped(other) || other->task_id > a->task_id))
@@ -292,8 +294,8 @@ static bool yields_mac(const struct agent *agents, const struct agent *a, const 
 }
 
 /* What it has on the machine's own links. */
-static void add_lans(const struct netstate *net, const struct agent *agents, const struct agent *a,
-                     bool eth_lans, struct network_endpoint *e)
+static void add_lans(const struct netstate *net, const struct agent_view *agents,
+                     const struct agent_view *a, bool eth_lans, struct network_endpoint *e)
 {
     for (size_t i = 0; i < a->task.addresses_n; i++) {
         const struct task_address *from = &a->task.addresses[i];
@@ -312,7 +314,8 @@ static void add_lans(const struct netstate *net, const struct agent *agents, con
 }
 
 /* If all networks but macvlan ones share one interface, it has the first MAC that is asked for. */
-static void add_mac(const struct netstate *net, const struct agent *a, struct network_endpoint *e)
+static void add_mac(const struct netstate *net, const struct agent_view *a,
+                    struct network_endpoint *e)
 {
     for (size_t i = 0; i < a->task.addresses_n && i < a->spec.networks_n; i++)
         if (!lan_of(net, a->task.addresses[i].network_id) &&
@@ -320,7 +323,8 @@ static void add_mac(const struct netstate *net, const struct agent *a, struct ne
             return;
 }
 
-static bool has_eth_lans(const struct netstate *net, struct store *store, const struct agent *a)
+static bool has_eth_lans(const struct netstate *net, struct store *store,
+                         const struct agent_view *a)
 {
     cleanup_of(service) struct service service = {0};
     for (size_t i = 0; i < a->task.addresses_n; i++)
@@ -331,22 +335,23 @@ static bool has_eth_lans(const struct netstate *net, struct store *store, const 
 }
 
 /* Any container that shares a network namespace can set up its firewall. */
-static void add_net_admins(struct netstate *net, const struct agent *agents)
+static void add_net_admins(struct netstate *net, const struct agent_view *agents)
 {
-    for (const struct agent *a = agents; a; a = a->next)
+    for (const struct agent_view *a = agents; a; a = a->next)
         for (size_t i = 0; i < net->state.endpoints_n && port_check_may_forward(&a->spec); i++)
             net->endpoints[i].has_net_admin |= str_equal(net->endpoints[i].netns, a->netns);
 }
 
-static void add_endpoints(struct netstate *net, const struct daemon *d, const struct agent *agents)
+static void add_endpoints(struct netstate *net, const struct daemon *d,
+                          const struct agent_view *agents)
 {
     size_t n = 0;
-    for (const struct agent *a = agents; a; a = a->next)
+    for (const struct agent_view *a = agents; a; a = a->next)
         n += is_endpoint(agents, a);
     net->connected = mem_alloc(n, sizeof(*net->connected));
     net->endpoints = mem_alloc(n, sizeof(*net->endpoints));
     net->waiting = mem_alloc(n, sizeof(*net->waiting));
-    for (const struct agent *a = agents; a; a = a->next) {
+    for (const struct agent_view *a = agents; a; a = a->next) {
         struct network_endpoint *e = &net->endpoints[net->state.endpoints_n];
         net->state.has_router |= a->spec.options.network_host && port_check_may_forward(&a->spec);
         if (!is_endpoint(agents, a))
@@ -776,7 +781,7 @@ bool netstate_is_outdated(const struct netstate *net, const struct daemon *d)
     for (size_t i = 0; i < net->state.endpoints_n; i++) {
         if (net->connected[i])
             continue;
-        const struct agent *a = reconcile_agents(d->task->reconcile);
+        const struct agent_view *a = reconcile_agents(d->task->reconcile);
         while (a && !str_equal(a->id, net->endpoints[i].id))
             a = a->next;
         if (!a || !is_endpoint(reconcile_agents(d->task->reconcile), a))

@@ -3,14 +3,14 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netstate.h"
 #include "store/network/egress.h"
 
 /* The entry of the service of @a, which is added if need be; NULL if it is under no rule. */
 static struct egress_service *service_of(struct egress_state *state, struct store *store,
-                                         const struct agent *a)
+                                         const struct agent_view *a)
 {
     cleanup_egress_rules struct egress_rules rules = {0};
     struct egress_service *known = egress_state_find(state, a->task.service_id);
@@ -26,12 +26,12 @@ static struct egress_service *service_of(struct egress_state *state, struct stor
     return service;
 }
 
-void netstate_add_egress(struct netstate *net, struct daemon *d, const struct agent *agents)
+void netstate_add_egress(struct netstate *net, struct daemon *d, const struct agent_view *agents)
 {
     struct egress_state *state = &net->egress;
     int64_t unrestricted = 0; /* the last such service: replicas mostly follow each other */
     size_t at = 0;
-    for (const struct agent *a = agents; a && at < net->state.endpoints_n; a = a->next) {
+    for (const struct agent_view *a = agents; a && at < net->state.endpoints_n; a = a->next) {
         if (!str_equal(a->id, net->endpoints[at].id))
             continue;
         struct network_endpoint *endpoint = &net->endpoints[at++];

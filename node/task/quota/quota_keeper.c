@@ -22,6 +22,10 @@ enum {
     PATIENCE_MS = 10000, /* and so long for its node's whole part */
 };
 
+struct quota_gate {
+    int64_t wait_ms; /* boot time since which the task is held; 0: it is not */
+};
+
 struct quota_keeper {
     struct daemon *daemon;
     struct controller *controller;
@@ -66,10 +70,11 @@ static void claim(struct quota_keeper *k)
 }
 
 /* Any other note on a task matters more. */
-static void note_limits(struct agent *a, const struct quota_task *task)
+static void note_limits(const struct agent_view *a, const struct quota_task *task)
 {
     char note[sizeof(a->note)] = "";
-    if (a->phase != AGENT_RUN || a->state != TASK_RUNNING || a->health == HEALTH_UNHEALTHY ||
+    if (a->phase != AGENT_RUN || a->state != TASK_RUNNING ||
+        a->health->status == HEALTH_UNHEALTHY ||
         (*a->note && a->note_reason != REASON_QUOTA_REACHED) || !str_equal(a->message, a->note))
         return;
     for (size_t i = 0; i < task->pools_n && !*note && !sleep_is_resting(a); i++) {
@@ -79,11 +84,8 @@ static void note_limits(struct agent *a, const struct quota_task *task)
                      pool->history.forks_refused ? "at the process limit of" : "CPU throttled by",
                      quota_kind_names[pool->row.kind], pool->row.name);
     }
-    if (str_equal(note, a->note))
-        return;
-    a->note_reason = REASON_QUOTA_REACHED;
-    str_fill(a->note, sizeof(a->note), note);
-    agent_say(a, TASK_RUNNING, a->note_reason, a->note);
+    if (!str_equal(note, a->note))
+        reconcile_note(a->daemon->task->reconcile, a->task_id, REASON_QUOTA_REACHED, note);
 }
 
 static void inform_agents(struct quota_keeper *k)
@@ -91,7 +93,7 @@ static void inform_agents(struct quota_keeper *k)
     struct reconcile *reconcile = k->daemon->task->reconcile;
     for (size_t i = 0; i < k->round->tasks_n; i++) {
         const struct quota_task *task = &k->round->tasks[i];
-        struct agent *a = reconcile_find(reconcile, task->task_id);
+        const struct agent_view *a = reconcile_find(reconcile, task->task_id);
         if (a)
             note_limits(a, task);
     }
@@ -99,9 +101,10 @@ static void inform_agents(struct quota_keeper *k)
     k->awaited = false;
     /* Now, because the next round may begin before the agents' own turn. */
     for (size_t i = 0; awaited && i < k->round->tasks_n; i++) {
-        struct agent *a = reconcile_find(reconcile, k->round->tasks[i].task_id);
-        if (a && a->quota_wait_ms != 0)
-            agent_step(a);
+        const struct agent_view *a = reconcile_find(reconcile, k->round->tasks[i].task_id);
+        const struct quota_gate *gate = a ? gate_state(a, &quota_gate) : NULL;
+        if (gate && gate->wait_ms != 0)
+            reconcile_step(reconcile, a->task_id);
     }
     if (awaited)
         reconcile_wake(reconcile);
@@ -206,7 +209,7 @@ struct quota_keeper *quota_keeper_new(struct daemon *d)
 /* --- what agents ask ---------------------------------------------------------------------------
  */
 
-static bool has_quota(const struct agent *a)
+static bool has_quota(const struct agent_view *a)
 {
     cleanup_of(quota_cover) struct quota_cover cover;
     quota_cover_get(a->daemon->store, a->task.stack, &cover);
@@ -214,7 +217,7 @@ static bool has_quota(const struct agent *a)
 }
 
 /* The task's entry, if the last round has dealt with it as it is now. */
-static const struct quota_task *current_entry(const struct agent *a)
+static const struct quota_task *current_entry(const struct agent_view *a)
 {
     const struct quota_keeper *k = a->daemon->task->quotas;
     const struct quota_task *task =
@@ -224,11 +227,11 @@ static const struct quota_task *current_entry(const struct agent *a)
     return same ? task : NULL;
 }
 
-static bool hold(struct agent *a, int64_t next_round_ms)
+static bool hold(const struct agent_view *a, struct quota_gate *gate, int64_t next_round_ms)
 {
     struct quota_keeper *k = a->daemon->task->quotas;
-    if (a->quota_wait_ms == 0)
-        a->quota_wait_ms = clock_boot_ms();
+    if (gate->wait_ms == 0)
+        gate->wait_ms = clock_boot_ms();
     if (k) {
         k->awaited = true;
         controller_wake_in(k->controller, next_round_ms);
@@ -245,13 +248,15 @@ static bool lacks_memory(const struct quota_pool *pool, int64_t waited_ms)
            (allowed < QUOTA_START_BYTES || (is_short && waited_ms < PATIENCE_MS));
 }
 
-static int64_t waited_ms_of(const struct agent *a)
+static int64_t waited_ms_of(const struct quota_gate *gate)
 {
-    return a->quota_wait_ms ? clock_boot_ms() - a->quota_wait_ms : 0;
+    return gate->wait_ms ? clock_boot_ms() - gate->wait_ms : 0;
 }
 
-static struct ruling check_quota(const struct agent *a, enum gate_stage stage)
+static struct ruling check_quota(const struct agent_view *a, const void *state,
+                                 enum gate_stage stage)
 {
+    const struct quota_gate *gate = state;
     if (stage != STAGE_START)
         return RULING_GO;
     const struct quota_task *task = current_entry(a);
@@ -259,9 +264,9 @@ static struct ruling check_quota(const struct agent *a, enum gate_stage stage)
         return RULING_WAIT;
     for (size_t i = 0; task && i < task->pools_n; i++) {
         const struct stack_quota *quota = &task->pools[i]->row;
-        if (!lacks_memory(task->pools[i], waited_ms_of(a)))
+        if (!lacks_memory(task->pools[i], waited_ms_of(gate)))
             continue;
-        if (waited_ms_of(a) < SILENT_MS)
+        if (waited_ms_of(gate) < SILENT_MS)
             return RULING_WAIT;
         return ruling_of(GATE_WAIT, REASON_WAITING_FOR_QUOTA,
                          "waits for free memory in the quota of %s %s",
@@ -270,35 +275,46 @@ static struct ruling check_quota(const struct agent *a, enum gate_stage stage)
     return RULING_GO;
 }
 
-static void on_quota_wait(struct agent *a)
+static struct ruling on_quota_wait(const struct agent_view *a, void *state)
 {
+    struct quota_gate *gate = state;
     const struct quota_task *task = current_entry(a);
-    hold(a, (!task || task->stray) && waited_ms_of(a) < SILENT_MS ? 5 * GATHER_MS : BUSY_MS);
+    hold(a, gate,
+         (!task || task->stray) && waited_ms_of(gate) < SILENT_MS ? 5 * GATHER_MS : BUSY_MS);
+    return RULING_GO;
 }
 
-static void on_quota_start(struct agent *a)
+static struct ruling on_quota_start(const struct agent_view *a, void *state)
 {
-    a->quota_wait_ms = 0;
+    struct quota_gate *gate = state;
+    (void)a;
+    gate->wait_ms = 0;
+    return RULING_GO;
 }
 
 const struct gate quota_gate = {
-    .ask = check_quota, .on_wait = on_quota_wait, .on_start = on_quota_start};
+    .state_bytes = sizeof(struct quota_gate),
+    .ask = check_quota,
+    .on[ON_WAIT] = on_quota_wait,
+    .on[ON_START] = on_quota_start,
+};
 
-bool quota_holds_limits(struct agent *a)
+bool quota_holds_limits(const struct agent_view *a)
 {
+    struct quota_gate *gate = gate_state(a, &quota_gate);
     if (!current_entry(a) && has_quota(a))
-        return hold(a, BUSY_MS);
-    a->quota_wait_ms = 0;
+        return hold(a, gate, BUSY_MS);
+    gate->wait_ms = 0;
     return false;
 }
 
-char *quota_group_of(const struct agent *a)
+char *quota_group_of(const struct agent_view *a)
 {
     const struct quota_task *task = current_entry(a);
     return str_copy(task ? task->group : "");
 }
 
-void quota_name_memory_limit(const struct agent *a, char *out, size_t size)
+void quota_name_memory_limit(const struct agent_view *a, char *out, size_t size)
 {
     if (a->task_id == 0) {
         str_fill(out, size, "--memory");

@@ -17,7 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct agent;
+struct agent_view;
 struct daemon;
 struct quota_keeper;
 
@@ -27,14 +27,14 @@ struct quota_keeper *quota_keeper_new(struct daemon *d);
 /* Return true while new resource limits must not be applied to the running container of the agent
  * @a, because they must first fit into the cgroup of its quota. agent_step() is called again when
  * the answer may have changed. */
-bool quota_holds_limits(struct agent *a);
+bool quota_holds_limits(const struct agent_view *a);
 
 /* Return the quota cgroup in which the container of @a must start, or "" if there is none. The
  * caller frees the result. */
-char *quota_group_of(const struct agent *a);
+char *quota_group_of(const struct agent_view *a);
 
 /* Write the name of the setting that limits the memory of @a to @out, such as "the quota of stack
  * shop". */
-void quota_name_memory_limit(const struct agent *a, char *out, size_t size);
+void quota_name_memory_limit(const struct agent_view *a, char *out, size_t size);
 
 #endif

@@ -9,7 +9,7 @@
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/depends_gate.h"
 #include "node/task/health/port_check.h"
@@ -17,6 +17,7 @@
 #include "node/task/sleep/idle.h"
 #include "node/task/sleep/sleep_status.h"
 #include "node/task/sleep/wake_order.h"
+#include "node/task/storage/slot_data_gate.h"
 #include "runtime/container/exec/attach.h"
 #include "runtime/container/inspect/processes.h"
 #include "runtime/container/inspect/stats.h"
@@ -45,7 +46,7 @@ enum sleep_state {
 /* Times are boot times, and 0 is none. */
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): its fields are grouped by meaning */
 struct sleeper {
-    struct agent *agent;
+    const struct agent_view *agent;
     struct sleepers *all;
     enum sleep_state state;
     enum sleep_mode mode; /* of its spec when it fell asleep */
@@ -82,6 +83,14 @@ struct sleeper {
     bool postponed;     /* but not yet, because others are waking */
     int64_t learn_ms;   /* when its working set is noted, after a wake-up */
     struct swap_job *swapping;
+
+    /* For its next ruling: see sleeper_take_ruling(). */
+    unsigned requests;
+    struct gate_job job;
+};
+
+struct sleep_gate {
+    struct sleeper *sleeper; /* NULL for a task that does not sleep */
 };
 
 /* All of this node. It exists from the first task with sleep. */
@@ -123,6 +132,54 @@ static void sleepers_share_memory(struct sleepers *all);
 static void sleeper_stop_awaiting(struct sleeper *s);
 static void sleeper_on_tick(struct sleeper *s);
 
+/* --- a sleeper and its agent ------------------------------------------------------------------ */
+
+struct sleeper *sleeper_find(const struct agent_view *a)
+{
+    const struct sleep_gate *gate = gate_state(a, &sleep_gate);
+    return gate ? gate->sleeper : NULL;
+}
+
+/* Return what @s, which may be NULL, has come to want from its agent since its last ruling. */
+static struct ruling sleeper_take_ruling(struct sleeper *s)
+{
+    if (!s)
+        return RULING_GO;
+    const struct ruling ruling = {.requests = s->requests, .job = s->job};
+    s->requests = 0;
+    s->job = (struct gate_job){0};
+    return ruling;
+}
+
+/* Have the agent fetch that ruling, after an event that did not come from the agent. */
+static void sleeper_notify(const struct sleeper *s)
+{
+    if (s->requests != 0 || s->job.work)
+        reconcile_notify(s->all->daemon->task->reconcile, s->agent->task_id, &sleep_gate);
+}
+
+static bool sleeper_is_hidden(const struct sleeper *s)
+{
+    return s && s->state >= SLEEPER_STOPPING;
+}
+
+static bool sleeper_is_resting(const struct sleeper *s)
+{
+    return s && s->awaited_fd && s->state != SLEEPER_STOPPING && s->agent->stop.verdict == GATE_GO;
+}
+
+/* It must answer the requests that have woken it before it ends. */
+static bool sleeper_delays_end(const struct sleeper *s)
+{
+    return sleeper_is_hidden(s) && !s->agent->row_gone && !s->agent->halted &&
+           (s->wanted_ms || (s->hold && packet_hold_has_any(s->hold)));
+}
+
+static bool sleeper_is_busy(const struct sleeper *s)
+{
+    return s->agent->busy || s->job.work;
+}
+
 /* --- what all sleeping tasks of this node share ----------------------------------------------- */
 
 /* While all sleepers rest, no timer runs. */
@@ -139,10 +196,12 @@ enum {
 /* The sleeper after @s, or with NULL the first. NULL after the last. */
 static struct sleeper *sleepers_next(const struct sleepers *all, const struct sleeper *s)
 {
-    const struct agent *a = s ? s->agent->next : reconcile_agents(all->daemon->task->reconcile);
-    while (a && !a->sleeper)
-        a = a->next;
-    return a ? a->sleeper : NULL;
+    const struct agent_view *a =
+        s ? s->agent->next : reconcile_agents(all->daemon->task->reconcile);
+    struct sleeper *next = NULL;
+    for (; a && !next; a = a->next)
+        next = sleeper_find(a);
+    return next;
 }
 
 /* --- timers ----------------------------------------------------------------------------------- */
@@ -168,7 +227,7 @@ static void sleeper_arm(const struct sleeper *s)
     struct sleepers *all = s->all;
     const int64_t now = clock_boot_ms(), quarter_ms = s->agent->spec.sleep.after_ms / 4;
     if (s->due_ms > now ||
-        (s->due_ms && !s->agent->busy && s->state == SLEEPER_FROZEN && !s->wanted_ms))
+        (s->due_ms && !sleeper_is_busy(s) && s->state == SLEEPER_FROZEN && !s->wanted_ms))
         arm(all, s->due_ms);
     if (s->learn_ms > now)
         arm(all, s->learn_ms);
@@ -178,7 +237,7 @@ static void sleeper_arm(const struct sleeper *s)
         arm(all, next_tick_ms(quarter_ms > TICK_MIN_MS ? quarter_ms : TICK_MIN_MS));
     else if (s->postponed)
         arm(all, next_tick_ms(TICK_SHORT_MS));
-    else if (!sleep_is_resting(s->agent))
+    else if (!sleeper_is_resting(s))
         arm(all, next_tick_ms(all->is_short || quarter_ms < TICK_MS ? TICK_SHORT_MS : TICK_MS));
 }
 
@@ -215,12 +274,13 @@ static void step(void *self)
     const int64_t now = clock_boot_ms();
     sleepers_share_memory(all);
     for (struct sleeper *next, *s = sleepers_next(all, NULL); s; s = next) {
-        const struct agent *a = s->agent;
+        const struct agent_view *a = s->agent;
         next = sleepers_next(all, s);
-        if (!sleep_is_resting(a) || (s->due_ms && now >= s->due_ms))
+        if (!sleeper_is_resting(s) || (s->due_ms && now >= s->due_ms))
             sleeper_on_tick(s);
-        if (a->sleeper)
-            sleeper_arm(a->sleeper);
+        s = sleeper_find(a); /* a step may have freed it */
+        if (s)
+            sleeper_arm(s);
     }
     if (all->status_ms && now >= all->status_ms)
         publish(all);
@@ -418,7 +478,7 @@ static void sleepers_share_memory(struct sleepers *all)
     const int64_t now = clock_boot_ms();
     size_t n = 0, waiting = 0;
     for (struct sleeper *s = NULL; (s = sleepers_next(all, s));) {
-        const bool is_slow = s->warm_until_ms && s->agent->health == HEALTH_STARTING;
+        const bool is_slow = s->warm_until_ms && s->agent->health->status == HEALTH_STARTING;
         if (now < s->warm_until_ms + (is_slow ? SLOW_START_MS : 0))
             room.available_bytes -= s->warm_bytes;
         if (s->wanted_ms && !s->admitted && s->state <= SLEEPER_STOPPED &&
@@ -463,7 +523,6 @@ enum {
 };
 
 struct sleep_job {
-    struct sleeper *sleeper;
     struct runtime *runtime;
     char id[24];
     char *netns;
@@ -495,12 +554,11 @@ static void free_job(void *arg)
     free(job);
 }
 
-static void on_done(void *arg)
+static struct ruling on_done(const struct agent_view *a, void *state, void *arg)
 {
+    const struct sleep_gate *gate = state;
+    struct sleeper *s = gate->sleeper;
     struct sleep_job *job = arg;
-    struct sleeper *s = job->sleeper;
-    struct agent *a = s->agent;
-    a->busy = false;
     s->watch = job->watch;
     s->guard_fd = job->guard_fd;
     s->hold = job->hold;
@@ -508,7 +566,7 @@ static void on_done(void *arg)
     if (!a->daemon->stopping && job->done)
         job->done(s, &job->result);
     free_job(job);
-    agent_step(a);
+    return sleeper_take_ruling(s);
 }
 
 static struct sleep_job *new_job(const struct sleeper *s)
@@ -522,10 +580,8 @@ static struct sleep_job *new_job(const struct sleeper *s)
 static void begin(struct sleeper *s, struct sleep_job *job, job_work_cb work,
                   void (*done)(struct sleeper *, const struct sleep_result *))
 {
-    struct agent *a = s->agent;
-    check(!a->busy);
-    a->busy = true;
-    job->sleeper = s;
+    const struct agent_view *a = s->agent;
+    check(!sleeper_is_busy(s));
     job->netns = str_copy(a->netns);
     job->run = a->run;
     job->watch = steal(&s->watch);
@@ -540,7 +596,7 @@ static void begin(struct sleeper *s, struct sleep_job *job, job_work_cb work,
     job->was_working = s->was_working;
     job->result.state = s->state;
     job->done = done;
-    daemon_job(a->daemon, POOL_SLEEP, work, on_done, job);
+    s->job = (struct gate_job){POOL_SLEEP, work, on_done, job};
 }
 
 /* --- jobs: is the task idle? ------------------------------------------------------------------ */
@@ -720,11 +776,11 @@ static void work_attempt(void *arg)
         attempt_freeze(job);
 }
 
-static bool is_shared(const struct agent *a, const struct mount_spec *mount)
+static bool is_shared(const struct agent_view *a, const struct mount_spec *mount)
 {
     if (mount->kind != MOUNT_VOLUME)
         return true;
-    for (const struct agent *other = reconcile_agents(a->daemon->task->reconcile); other;
+    for (const struct agent_view *other = reconcile_agents(a->daemon->task->reconcile); other;
          other = other->next)
         for (size_t i = 0; other->task.service_id != a->task.service_id && i < other->spec.mounts_n;
              i++)
@@ -981,13 +1037,13 @@ enum {
     MEMORY_SAID_MS = 5000, /* a shorter wait is not reported */
 };
 
-static struct sleeper *sleeper_of(struct agent *a)
+static struct sleeper *sleeper_of(const struct agent_view *a, struct sleep_gate *gate)
 {
-    if (!a->sleeper)
-        a->sleeper =
+    if (!gate->sleeper)
+        gate->sleeper =
             mem_copy(&(struct sleeper){.agent = a, .all = sleepers_of(a->daemon), .guard_fd = -1},
                      sizeof(struct sleeper));
-    return a->sleeper;
+    return gate->sleeper;
 }
 
 static int64_t at_most(int64_t value, int64_t limit)
@@ -1058,9 +1114,9 @@ static void reset_filter(struct sleeper *s)
         sleeper_drop_watch(s);
 }
 
-static bool has_companion(const struct agent *a)
+static bool has_companion(const struct agent_view *a)
 {
-    const struct agent *other = reconcile_agents(a->daemon->task->reconcile);
+    const struct agent_view *other = reconcile_agents(a->daemon->task->reconcile);
     while (other && (task_beside(&other->task) != a->task_id || other->phase == AGENT_GONE))
         other = other->next;
     return other != NULL;
@@ -1068,18 +1124,18 @@ static bool has_companion(const struct agent *a)
 
 /* --- falling asleep --------------------------------------------------------------------------- */
 
-static bool is_well(const struct agent *a)
+static bool is_well(const struct agent_view *a)
 {
-    const bool healthy = a->health == HEALTH_NONE || a->health == HEALTH_HEALTHY;
+    const bool healthy = a->health->status == HEALTH_NONE || a->health->status == HEALTH_HEALTHY;
     /* Its predecessor stays until its ports are reported as open. */
     return healthy && a->said_ports.closed == 0 && !a->said_ports.awaited &&
-           a->check_failures == 0 && !a->hooks && a->stop.verdict == GATE_GO &&
-           !*str_or_empty(a->problem.reported.reason);
+           a->health->failures == 0 && !a->hooks && a->stop.verdict == GATE_GO &&
+           !*str_or_empty(a->problem->reported.reason);
 }
 
 static void step_awake(struct sleeper *s, int64_t now)
 {
-    struct agent *a = s->agent;
+    const struct agent_view *a = s->agent;
     if (s->learn_ms && now >= s->learn_ms)
         sleeper_learn(s);
     if (s->watch && is_filter_outdated(s))
@@ -1089,9 +1145,9 @@ static void step_awake(struct sleeper *s, int64_t now)
         s->saves = 0;
         stay_awake(s, AWAKE_TRAFFIC, 0);
     }
-    if (a->health == HEALTH_STARTING)
+    if (a->health->status == HEALTH_STARTING)
         s->traffic_ms = now;
-    if (now < s->due_ms || a->checking)
+    if (now < s->due_ms || a->health->is_checking)
         return;
     if (!s->watch) {
         reset_filter(s);
@@ -1126,9 +1182,9 @@ static void sleeper_on_measured(struct sleeper *s, const struct sleep_result *re
 
 static void rest_frozen(struct sleeper *s, const struct idle_verdict *verdict)
 {
-    const struct agent *a = s->agent;
+    const struct agent_view *a = s->agent;
     const bool may_save =
-        s->saves < SAVES && (spec_writes_storage(&a->spec) || a->slot.mounts.targets_n > 0);
+        s->saves < SAVES && (spec_writes_storage(&a->spec) || slot_gate_has_volumes(a));
     s->save_ms = may_save ? clock_boot_ms() + ((int64_t)SAVE_FIRST_MS << s->saves) : 0;
     s->due_ms = verdict->recheck_ms ? clock_boot_ms() + verdict->recheck_ms : s->save_ms;
     s->swapped = sleepers_room(s->all)->swap_free_bytes > 0;
@@ -1165,31 +1221,13 @@ static void sleeper_on_attempted(struct sleeper *s, const struct sleep_result *r
     }
 }
 
-bool sleep_on_run_ended(struct agent *a)
-{
-    struct sleeper *s = a->sleeper;
-    if (!s)
-        return false;
-    if (s->state != SLEEPER_STOPPING) {
-        sleep_give_up(a);
-        enter(s, SLEEPER_AWAKE);
-        sleeper_drop_watch(s);
-        return false;
-    }
-    enter(s, SLEEPER_STOPPED);
-    a->last_words[0] = '\0';
-    if (s->wanted_ms)
-        sleepers_share_memory(s->all);
-    return true;
-}
-
 /* --- waking ----------------------------------------------------------------------------------- */
 
 static void on_thawed(struct sleeper *s)
 {
     enter(s, SLEEPER_AWAKE);
     reset_filter(s);
-    s->agent->poll_ms = clock_boot_ms();
+    s->requests |= REQUEST_POLL;
     sleeper_arm(s);
 }
 
@@ -1246,6 +1284,7 @@ static void sleeper_on_admitted(struct sleeper *s)
         wake_frozen(s);
     else
         reconcile_wake(s->all->daemon->task->reconcile);
+    sleeper_notify(s);
 }
 
 /* Unless it then responds or works, it sleeps again at once. */
@@ -1278,7 +1317,7 @@ static void let_save(struct sleeper *s)
 
 static void step_frozen(struct sleeper *s, bool ending, int64_t now)
 {
-    const struct agent *a = s->agent;
+    const struct agent_view *a = s->agent;
     if (ending || a->phase != AGENT_RUN || a->stop.verdict != GATE_GO ||
         (s->admitted && may_thaw(s)))
         wake_frozen(s);
@@ -1306,40 +1345,46 @@ static void sleeper_on_watching(struct sleeper *s, const struct sleep_result *re
         on_failure(s, &result->err);
     else
         s->traffic_ms = clock_boot_ms();
-    s->agent->poll_ms = clock_boot_ms(); /* its shim may have woken it meanwhile */
+    s->requests |= REQUEST_POLL; /* its shim may have woken it meanwhile */
 }
 
-void sleep_on_looked(struct agent *a, bool asleep)
+static struct ruling on_sleep_polled(const struct agent_view *a, void *state,
+                                     const struct container_state *found)
 {
-    struct sleeper *s = a->sleeper;
+    struct sleep_gate *gate = state;
+    if (found->status != CONTAINER_RUNNING)
+        return RULING_GO;
+    struct sleeper *s = gate->sleeper;
     const bool frozen = s && s->state == SLEEPER_FROZEN;
-    if (frozen && !asleep)
+    if (frozen && !found->asleep)
         on_thawed(s);
-    else if (asleep && !frozen)
-        sleeper_thaw(sleeper_of(a), false);
+    else if (found->asleep && !frozen)
+        sleeper_thaw(sleeper_of(a, gate), false);
+    return sleeper_take_ruling(s);
 }
 
-void sleep_on_touched(struct agent *a)
+void sleep_on_touched(const struct agent_view *a)
 {
     if (sleep_is_stopped(a) && container_is_wanted(a->daemon->runtime, a->id))
-        sleeper_want(a->sleeper);
+        sleeper_want(sleeper_find(a));
 }
 
 /* Report it as it is again, and let its requests through. */
 static void end_hiding(struct sleeper *s)
 {
-    struct agent *a = s->agent;
     enter(s, SLEEPER_AWAKE);
     s->owes_release = true;
     s->warm_until_ms = 0;
-    if (a->phase == AGENT_RUN)
-        agent_say(a, TASK_RUNNING, a->note_reason, a->note);
+    s->requests |= REQUEST_REPORT;
 }
 
-void sleep_give_up(struct agent *a)
+void sleep_give_up(const struct agent_view *a)
 {
-    if (sleep_is_hidden(a))
-        end_hiding(a->sleeper);
+    struct sleeper *s = sleeper_find(a);
+    if (!sleeper_is_hidden(s))
+        return;
+    end_hiding(s);
+    sleeper_notify(s);
 }
 
 /* Wait for the first held packet. If packets cannot be held, stop treating it as asleep. */
@@ -1357,30 +1402,32 @@ static void sleeper_on_holding(struct sleeper *s, const struct sleep_result *res
 /* Finish the start once it listens and is past its first health check. */
 static void sleeper_on_ports(struct sleeper *s, const struct sleep_result *result)
 {
-    struct agent *a = s->agent;
+    const struct agent_view *a = s->agent;
     const int64_t now = clock_boot_ms();
     s->due_ms = now + PORTS_STEP_MS + (now - s->since_ms) / 50;
     if (result->listens_on_any && s->listening_ms == 0)
         s->listening_ms = now;
     if (!result->listens_on_all && (!s->listening_ms || now - s->listening_ms < LATE_PORTS_MS))
         return;
-    if (a->health != HEALTH_STARTING) {
+    if (a->health->status != HEALTH_STARTING) {
         end_hiding(s);
-    } else if (!a->hooks && !a->checking && now - s->check_ms >= CHECK_AGAIN_MS) {
-        a->check_due_ms = s->check_ms = now;
+    } else if (!a->hooks && !a->health->is_checking && now - s->check_ms >= CHECK_AGAIN_MS) {
+        s->check_ms = now;
+        s->requests |= REQUEST_CHECK;
     }
 }
 
 /* STOPPING, STOPPED and STARTING. */
 static void step_hidden(struct sleeper *s, bool ending, int64_t now)
 {
-    struct agent *a = s->agent;
+    const struct agent_view *a = s->agent;
     const bool stopping = s->state == SLEEPER_STOPPING;
     const int64_t waits_ms = s->wanted_ms ? s->wanted_ms : s->hold ? now : s->since_ms;
     const enum gate_stage stage = a->phase == AGENT_RUN ? STAGE_RUN : STAGE_START;
-    const bool restore = !stopping && restore_gate.ask(a, stage).verdict != GATE_GO;
+    const bool restore =
+        !stopping && restore_gate.ask(a, gate_state(a, &restore_gate), stage).verdict != GATE_GO;
     const bool cannot_wake = restore || a->task.stopped || now - waits_ms > SLEEP_START_MAX_MS;
-    if ((ending && !sleep_delays_end(a)) || (!stopping && cannot_wake)) {
+    if ((ending && !sleeper_delays_end(s)) || (!stopping && cannot_wake)) {
         end_hiding(s);
     } else if (!s->hold && a->has_netns && a->phase >= AGENT_START) {
         sleeper_run_hold(s);
@@ -1396,12 +1443,27 @@ static void step_hidden(struct sleeper *s, bool ending, int64_t now)
 
 /* --- steps ------------------------------------------------------------------------------------ */
 
-static void step_sleep(struct agent *a)
+/* A sleeping task stays asleep. */
+static void release_sleeper(void *state)
 {
-    const bool ending = agent_should_end(a);
-    if (!a->sleeper && (!a->spec.sleep.after_ms || a->phase != AGENT_RUN))
+    struct sleep_gate *gate = state;
+    struct sleeper *s = steal(&gate->sleeper);
+    if (!s)
         return;
-    struct sleeper *s = sleeper_of(a);
+    sleeper_stop_awaiting(s);
+    sleeper_cancel_swap(s);
+    sleeper_drop_watch(s);
+    packet_hold_free(s->hold);
+    free(s);
+}
+
+static struct ruling step_sleep(const struct agent_view *a, void *state)
+{
+    struct sleep_gate *gate = state;
+    const bool ending = agent_should_end(a);
+    if (!gate->sleeper && (!a->spec.sleep.after_ms || a->phase != AGENT_RUN))
+        return RULING_GO;
+    struct sleeper *s = sleeper_of(a, gate);
     const int64_t now = clock_boot_ms();
     s->ending = ending;
     if (s->state == SLEEPER_FROZEN)
@@ -1412,29 +1474,34 @@ static void step_sleep(struct agent *a)
         s->wanted_ms = 0;
         s->admitted = false;
     }
-    if (a->busy || s->state != SLEEPER_AWAKE) {
+    if (sleeper_is_busy(s) || s->state != SLEEPER_AWAKE) {
         sleeper_arm(s);
     } else if (s->owes_release) {
         sleeper_run_release(s);
     } else if (!a->spec.sleep.after_ms || ending || a->phase == AGENT_DONE) {
+        const struct ruling last = sleeper_take_ruling(s);
         sleepers_announce(s->all);
-        sleep_release(a);
+        release_sleeper(gate);
+        return last;
     } else {
         if (a->phase == AGENT_RUN)
             step_awake(s, now);
         sleeper_arm(s);
     }
+    return sleeper_take_ruling(s);
 }
 
 /* It would start with the old content, and get its signal before it can handle one. */
-static bool needs_files(const struct agent *a)
+static bool needs_files(const struct agent_view *a)
 {
     return sleep_is_hidden(a) && a->files_due && clock_boot_ms() >= a->files_ms;
 }
 
-static struct ruling check_sleep(const struct agent *a, enum gate_stage stage)
+static struct ruling check_sleep(const struct agent_view *a, const void *state,
+                                 enum gate_stage stage)
 {
-    const struct sleeper *s = a->sleeper;
+    const struct sleep_gate *gate = state;
+    const struct sleeper *s = gate->sleeper;
     if (stage == STAGE_RUN && s && s->state == SLEEPER_STOPPING)
         return ruling_of(GATE_SUSPEND, REASON_STOPPING, "it is being stopped to sleep");
     if (stage != STAGE_START || (!a->spec.sleep.after_ms && !sleep_is_hidden(a)) ||
@@ -1446,117 +1513,165 @@ static struct ruling check_sleep(const struct agent *a, enum gate_stage stage)
     return RULING_WAIT;
 }
 
-static void on_sleep_wait(struct agent *a)
+static struct ruling on_sleep_wait(const struct agent_view *a, void *state)
 {
-    struct sleeper *s = sleeper_of(a);
+    struct sleep_gate *gate = state;
+    struct sleeper *s = sleeper_of(a, gate);
     if (s->state == SLEEPER_AWAKE) {
         sleeper_want(s);
     } else if (s->admitted) {
-        agent_run_files(a);
-        a->files_due = false;
+        s->requests |= REQUEST_FILES;
     }
     sleeper_arm(s);
+    return sleeper_take_ruling(s);
 }
 
-static void on_sleep_start(struct agent *a)
+static struct ruling on_sleep_start(const struct agent_view *a, void *state)
 {
-    struct sleeper *s = a->sleeper;
+    struct sleep_gate *gate = state;
+    struct sleeper *s = gate->sleeper;
+    (void)a;
     if (!s || s->state != SLEEPER_STOPPED)
-        return;
+        return RULING_GO;
     enter(s, SLEEPER_STARTING);
     s->listening_ms = 0;
     sleeper_arm(s);
+    return RULING_GO;
 }
-
-const struct gate sleep_gate = {
-    .ask = check_sleep, .step = step_sleep, .on_wait = on_sleep_wait, .on_start = on_sleep_start};
 
 /* Do what is due by the clock. */
 static void sleeper_on_tick(struct sleeper *s)
 {
-    struct agent *a = s->agent;
+    const struct agent_view *a = s->agent;
     const bool was_measuring = s->cpu_ms != 0;
     if (s->state != SLEEPER_AWAKE || a->phase != AGENT_RUN) {
-        agent_step(a);
+        reconcile_step(a->daemon->task->reconcile, a->task_id);
     } else if (!a->busy && !s->ending) { /* the usual case, which needs no more than this */
         step_awake(s, clock_boot_ms());
+        sleeper_notify(s);
         if (was_measuring && !a->busy && !s->cpu_ms)
-            agent_step(a);
+            reconcile_step(a->daemon->task->reconcile, a->task_id);
     }
 }
 
-bool sleep_adopt(struct agent *a, const struct container_state *state)
+static struct ruling on_sleep_adopted(const struct agent_view *a, void *state,
+                                      const struct container_state *found)
 {
+    struct sleep_gate *gate = state;
     struct held_ports ports;
-    ino_t inode;
-    const bool runs = state->status == CONTAINER_RUNNING;
+    if (task_is_terminal(a->state))
+        return RULING_GO;
+    const bool runs = found->status == CONTAINER_RUNNING;
     const bool noted = a->spec.sleep.mode == SLEEP_STOP || !runs
                            ? container_has_stop_note(a->daemon->runtime, a->id, a->run, &ports)
                            : false;
-    if (!state->asleep && !noted)
-        return false;
-    struct sleeper *s = sleeper_of(a);
+    if (!found->asleep && !noted)
+        return RULING_GO;
+    struct sleeper *s = sleeper_of(a, gate);
     reset_filter(s);
     s->mode = a->spec.sleep.mode;
-    if (state->asleep) {
+    if (found->asleep) {
         enter(s, SLEEPER_FROZEN);
-        return false;
+        return RULING_GO;
     }
     s->ports = ports;
     if (a->task.state != TASK_RUNNING || a->task.run != a->run) {
         s->owes_release = true;
-    } else if (runs && !state->stop_due_ms) {
+    } else if (runs && !found->stop_due_ms) {
         enter(s, SLEEPER_STARTING);
         s->wanted_ms = s->since_ms;
         s->admitted = true; /* by the previous daemon */
     } else {
         enter(s, runs ? SLEEPER_STOPPING : SLEEPER_STOPPED);
     }
-    if (runs)
-        return false;
-    a->has_netns = netns_inode(a->netns, &inode, &(struct err){0}) == 0;
-    return true;
+    return (struct ruling){.verdict = runs ? GATE_GO : GATE_SUSPEND};
 }
 
-void sleep_release(struct agent *a)
+static struct ruling on_sleep_run_ended(const struct agent_view *a, void *state)
 {
-    struct sleeper *s = steal(&a->sleeper);
+    const struct sleep_gate *gate = state;
+    struct sleeper *s = gate->sleeper;
+    (void)a;
     if (!s)
-        return;
-    sleeper_stop_awaiting(s);
-    sleeper_cancel_swap(s);
-    sleeper_drop_watch(s);
-    packet_hold_free(s->hold);
-    free(s);
+        return RULING_GO;
+    if (s->state != SLEEPER_STOPPING) {
+        if (sleeper_is_hidden(s))
+            end_hiding(s);
+        enter(s, SLEEPER_AWAKE);
+        sleeper_drop_watch(s);
+        return sleeper_take_ruling(s);
+    }
+    enter(s, SLEEPER_STOPPED);
+    if (s->wanted_ms)
+        sleepers_share_memory(s->all);
+    return (struct ruling){.verdict = GATE_SUSPEND};
 }
+
+static struct ruling on_sleep_setback(const struct agent_view *a, void *state)
+{
+    const struct sleep_gate *gate = state;
+    (void)a;
+    if (sleeper_is_hidden(gate->sleeper))
+        end_hiding(gate->sleeper);
+    return sleeper_take_ruling(gate->sleeper);
+}
+
+static struct ruling on_sleep_notify(const struct agent_view *a, void *state)
+{
+    const struct sleep_gate *gate = state;
+    (void)a;
+    return sleeper_take_ruling(gate->sleeper);
+}
+
+static bool has_sleep_trait(const struct agent_view *a, const void *state, enum gate_trait trait)
+{
+    const struct sleep_gate *gate = state;
+    const struct sleeper *s = gate->sleeper;
+    (void)a;
+    switch (trait) {
+    case TRAIT_HIDDEN:
+        return sleeper_is_hidden(s);
+    case TRAIT_DORMANT:
+        return sleeper_is_resting(s);
+    case TRAIT_UNCHECKED:
+        return s && (s->cpu_ms != 0 || s->state == SLEEPER_FROZEN || s->state == SLEEPER_STOPPING);
+    case TRAIT_NEEDED:
+        return sleeper_delays_end(s);
+    case TRAIT_RESUMES:
+        break;
+    }
+    return false;
+}
+
+const struct gate sleep_gate = {
+    .state_bytes = sizeof(struct sleep_gate),
+    .release = release_sleeper,
+    .ask = check_sleep,
+    .has_trait = has_sleep_trait,
+    .on[ON_STEP] = step_sleep,
+    .on[ON_WAIT] = on_sleep_wait,
+    .on[ON_START] = on_sleep_start,
+    .on[ON_RUN_ENDED] = on_sleep_run_ended,
+    .on[ON_SETBACK] = on_sleep_setback,
+    .on[ON_NOTIFY] = on_sleep_notify,
+    .on_adopted = on_sleep_adopted,
+    .on_polled = on_sleep_polled,
+};
 
 /* --- queries ---------------------------------------------------------------------------------- */
 
-bool sleep_is_hidden(const struct agent *a)
+bool sleep_is_hidden(const struct agent_view *a)
 {
-    return a->sleeper && a->sleeper->state >= SLEEPER_STOPPING;
+    return sleeper_is_hidden(sleeper_find(a));
 }
 
-bool sleep_is_stopped(const struct agent *a)
+bool sleep_is_stopped(const struct agent_view *a)
 {
-    return sleep_is_hidden(a) && a->sleeper->state != SLEEPER_STARTING;
+    const struct sleeper *s = sleeper_find(a);
+    return sleeper_is_hidden(s) && s->state != SLEEPER_STARTING;
 }
 
-bool sleep_is_resting(const struct agent *a)
+bool sleep_is_resting(const struct agent_view *a)
 {
-    return a->sleeper && a->sleeper->awaited_fd && a->sleeper->state != SLEEPER_STOPPING &&
-           a->stop.verdict == GATE_GO;
-}
-
-bool sleep_pauses_checks(const struct agent *a)
-{
-    const struct sleeper *s = a->sleeper;
-    return s && (s->cpu_ms != 0 || s->state == SLEEPER_FROZEN || s->state == SLEEPER_STOPPING);
-}
-
-bool sleep_delays_end(const struct agent *a)
-{
-    const struct sleeper *s = a->sleeper;
-    return sleep_is_hidden(a) && !a->row_gone && !a->halted &&
-           (s->wanted_ms || (s->hold && packet_hold_has_any(s->hold)));
+    return sleeper_is_resting(sleeper_find(a));
 }

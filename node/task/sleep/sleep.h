@@ -13,8 +13,8 @@
  * No request is missed, because the watch for traffic begins before the task is judged idle, and
  * lasts until it is awake again.
  *
- * sleep_gate (gate.h) stops the task and delays its next start. This header has the other functions
- * that the task's agent @a calls. Loop thread.
+ * sleep_gate (gate.h) stops the task and delays its next start. This header has what other parts
+ * of the daemon ask about a task @a. Loop thread.
  *
  * A "sleeper" is a task that has spec.sleep, and struct sleeper is its sleep state. It sleeps
  * either "frozen" (its processes are suspended, as by `docker pause`) or "stopped" (its container
@@ -28,50 +28,31 @@
 
 #include <stdbool.h>
 
-struct agent;
+struct agent_view;
 struct sleeper;
-struct container_state;
 struct daemon;
-
-/* Restore the sleep state of @a from the @state of a container that an earlier daemon left. Returns
- * true if the container was stopped to sleep. */
-bool sleep_adopt(struct agent *a, const struct container_state *state);
-
-/* Reconcile the sleep state of @a with its container, which a poll has found running. @asleep says
- * whether the container is frozen as a sleeper. If the agent did not expect it to be frozen, it is
- * thawed. */
-void sleep_on_looked(struct agent *a, bool asleep);
 
 /* Wake a stopped sleeper if container_use() is waiting for it, as for an exec. Call this when the
  * container's file in container_exits_dir() was touched. */
-void sleep_on_touched(struct agent *a);
-
-/* Update the sleep state of @a after its container has exited or failed to start. Returns true if
- * the container was stopped to sleep, in which case the restart policy does not apply. */
-bool sleep_on_run_ended(struct agent *a);
+void sleep_on_touched(const struct agent_view *a);
 
 /* Make a stopped or restarting sleeper an ordinary task again, whose status is reported to the
  * cluster. Call this when something has failed that must be reported. */
-void sleep_give_up(struct agent *a);
+void sleep_give_up(const struct agent_view *a);
 
 /* Return true from the stop of a sleeper until it serves again. During that time its status is not
  * reported to the cluster, and its start does not count as a restart. */
-bool sleep_is_hidden(const struct agent *a);
+bool sleep_is_hidden(const struct agent_view *a);
 
 /* Return true while the task of @a is stopped to sleep, or is about to be. container_use() would
  * start it. */
-bool sleep_is_stopped(const struct agent *a);
+bool sleep_is_stopped(const struct agent_view *a);
 
 /* Return true while the task of @a is frozen or stopped, and nothing has asked it to wake. */
-bool sleep_is_resting(const struct agent *a);
+bool sleep_is_resting(const struct agent_view *a);
 
-/* Return true while no health check or post_start hook of @a may begin, because the task is asleep
- * or about to sleep. */
-bool sleep_pauses_checks(const struct agent *a);
-
-/* Return true while the task of @a may not end yet, because it must first answer the requests that
- * have woken it. */
-bool sleep_delays_end(const struct agent *a);
+/* Return the sleep state of @a, or NULL if it has none. */
+struct sleeper *sleeper_find(const struct agent_view *a);
 
 /* Wake @s, or keep it awake, as a request would. Call this when a task that depends on @s is
  * starting or waking. */
@@ -79,8 +60,5 @@ void sleeper_on_needed(struct sleeper *s);
 
 /* Return the sleep state of @s as it is published to other nodes. */
 enum sleep_shown sleeper_shown(const struct sleeper *s);
-
-/* Free the sleep state of @a. A sleeping task stays asleep. */
-void sleep_release(struct agent *a);
 
 #endif

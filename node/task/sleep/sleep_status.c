@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "cluster/bus/bus.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "node/task/sleep/sleep.h"
@@ -68,9 +68,9 @@ bool sleep_status_publish(struct daemon *d, struct sleep_status *status)
 
 static struct sleeper *local_sleeper(const struct daemon *d, int64_t task_id)
 {
-    const struct agent *a =
+    const struct agent_view *a =
         d->task->sleepers && !d->stopping ? reconcile_find(d->task->reconcile, task_id) : NULL;
-    return a ? a->sleeper : NULL;
+    return a ? sleeper_find(a) : NULL;
 }
 
 static void wake_local(struct daemon *d, int64_t task_id)

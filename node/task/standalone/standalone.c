@@ -59,7 +59,7 @@ struct standalone_crash_loop *standalone_crash_loops(struct standalone *all, siz
     struct standalone_crash_loop *loops = NULL;
     size_t n = 0;
     for (struct standalone_item *it = all ? all->items : NULL; it; it = it->next) {
-        const struct task_problem *problem = it->agent ? &it->agent->problem.reported : NULL;
+        const struct task_problem *problem = it->agent ? &it->view->problem->reported : NULL;
         if (problem && problem->crashes > 0 && !problem->partial && standalone_is_wanted(it))
             ARRAY_ADD(loops, n) =
                 (struct standalone_crash_loop){.name = it->record.id + strlen("c-"),
@@ -126,7 +126,7 @@ static void step(void *self)
         next = it->next;
         if (it->agent)
             agent_step(it->agent);
-        if (it->agent && it->agent->phase == AGENT_GONE && !all->daemon->stopping) {
+        if (it->agent && it->view->phase == AGENT_GONE && !all->daemon->stopping) {
             standalone_answer(it, WAITS_REMOVE, NULL);
             standalone_drop(it);
         }

@@ -32,18 +32,19 @@ static struct standalone_item *find_for(struct standalone *all, struct api_call 
 static void fail_busy(struct api_call *c, const struct standalone_item *it)
 {
     api_fail_with(c, ERR_BUSY, "container %s is being %s: try again", it->record.id,
-                  agent_should_end(it->agent) ? "removed" : "stopped");
+                  agent_should_end(it->view) ? "removed" : "stopped");
 }
 
 static bool is_idle(const struct standalone_item *it)
 {
-    return !standalone_is_wanted(it) && it->agent->ready;
+    return !standalone_is_wanted(it) && it->view->ready;
 }
 
 /* Ask for run @run, or with 0 for none, and answer @c when the container has come to @kind. */
-static void ask_for_run(struct standalone_item *it, int64_t run, struct api_call *c, int kind)
+static void ask_for_run(struct standalone_item *it, int64_t run, int64_t grace_ms,
+                        struct api_call *c, int kind)
 {
-    it->agent->spec.solo.run = run;
+    standalone_request(it, run, grace_ms);
     standalone_wait(it, c, kind);
     agent_step(it->agent);
 }
@@ -53,7 +54,7 @@ void standalone_begin(struct standalone *all, struct api_call *c, const char *id
     struct standalone_item *it = find_for(all, c, id);
     if (!it)
         return;
-    const struct agent *a = it->agent;
+    const struct agent_view *a = it->view;
     const bool is_started = standalone_is_wanted(it) && a->run >= a->spec.solo.run;
     if (agent_should_end(a) || (agent_is_running(a) && !is_started))
         fail_busy(c, it);
@@ -62,7 +63,7 @@ void standalone_begin(struct standalone *all, struct api_call *c, const char *id
     else if (is_started && a->phase == AGENT_START && !a->ready)
         standalone_wait(it, c, WAITS_START);
     else
-        ask_for_run(it, a->run + 1, c, WAITS_START);
+        ask_for_run(it, a->run + 1, a->spec.solo.grace_ms, c, WAITS_START);
 }
 
 void standalone_end(struct standalone *all, struct api_call *c, const char *id,
@@ -75,12 +76,13 @@ void standalone_end(struct standalone *all, struct api_call *c, const char *id,
         api_fail_with(c, ERR_INVALID, "the stop timeout must be between 0 and 24h");
         return;
     }
-    if (agent_should_end(it->agent)) {
+    if (agent_should_end(it->view)) {
         fail_busy(c, it);
         return;
     }
-    it->agent->spec.solo.grace_ms = r->has_grace ? r->grace_ms ?: -1 : 0;
-    ask_for_run(it, r->restart ? it->agent->run + 1 : 0, c, r->restart ? WAITS_START : WAITS_STOP);
+    const int64_t grace_ms = r->has_grace ? r->grace_ms ?: -1 : 0;
+    ask_for_run(it, r->restart ? it->view->run + 1 : 0, grace_ms, c,
+                r->restart ? WAITS_START : WAITS_STOP);
 }
 
 void standalone_remove(struct standalone *all, struct api_call *c, const char *id, bool force)
@@ -88,7 +90,7 @@ void standalone_remove(struct standalone *all, struct api_call *c, const char *i
     struct standalone_item *it = find_for(all, c, id);
     if (!it)
         return;
-    if (!force && !is_idle(it) && !agent_should_end(it->agent)) {
+    if (!force && !is_idle(it) && !agent_should_end(it->view)) {
         api_fail_with(
             c, ERR_CONFLICT,
             "container %s is running: run 'wherry container stop %s' first, or use rm --force", id,
@@ -96,9 +98,8 @@ void standalone_remove(struct standalone *all, struct api_call *c, const char *i
         return;
     }
     standalone_fail(it, WAITS_START, ERR_NOTFOUND, "is being removed");
-    it->agent->spec.solo.grace_ms = -1;
     agent_set_task(it->agent, NULL);
-    ask_for_run(it, 0, c, WAITS_REMOVE);
+    ask_for_run(it, 0, -1, c, WAITS_REMOVE);
 }
 
 bool standalone_task_rests(const struct task *task)
@@ -127,7 +128,7 @@ void standalone_idle(struct standalone *all, struct api_call *c, bool anywhere)
         return;
     }
     for (const struct standalone_item *it = all->items; it; it = it->next) {
-        if (!it->agent || !is_idle(it) || agent_should_end(it->agent))
+        if (!it->agent || !is_idle(it) || agent_should_end(it->view))
             continue;
         LIST_ADD(reply.ids) = str_copy(it->record.id);
     }

@@ -35,7 +35,8 @@ struct standalone_item {
     struct standalone_item *next;
     struct standalone *all;
     struct standalone_record record;
-    struct agent *agent; /* NULL while it is being created. Its spec.solo has what was asked for */
+    struct agent *agent;           /* NULL while it is being created */
+    const struct agent_view *view; /* of @agent. Its spec.solo has what was asked for */
     struct waiting *waiting;
     int64_t save_ms; /* boot time at which a failed save of the record is repeated; 0: none */
 };
@@ -62,6 +63,9 @@ struct standalone_job *standalone_new_job(const struct standalone_item *it);
 
 /* Give @it an agent, which goes on from its record and from the container's @state. */
 void standalone_adopt(struct standalone_item *it, const struct container_state *state);
+
+/* Tell the agent of @it which @run is wanted and how long a stop may take, as in solo_spec. */
+void standalone_request(struct standalone_item *it, int64_t run, int64_t grace_ms);
 
 /* Return true if @it was started, and neither a person nor its restart policy has ended that. */
 bool standalone_is_wanted(const struct standalone_item *it);

@@ -7,6 +7,7 @@
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_state_for_tasks.h"
+#include "node/task/gates/docker_run_gate.h"
 #include "node/task/standalone/standalone_item.h"
 
 #include <sys/param.h>
@@ -18,7 +19,8 @@ enum {
 
 static struct standalone_item *item_of(const struct agent *a)
 {
-    return standalone_find(a->daemon->task->standalone, a->id);
+    const struct agent_view *view = agent_view_of(a);
+    return standalone_find(view->daemon->task->standalone, view->id);
 }
 
 /* --- jobs ------------------------------------------------------------------------------------- */
@@ -39,30 +41,27 @@ static void work_item(void *arg)
 static void done_item(void *arg)
 {
     struct item_job *t = arg;
-    t->item->agent->busy = false;
     if (!t->item->all->daemon->stopping)
         t->done(t->item, t->job);
-    agent_step(t->item->agent);
+    controller_drop(t->item->all->controller);
     standalone_job_free(t->job);
     free(t);
 }
 
 static void run_item(struct agent *a, struct item_job t)
 {
-    check(!a->busy);
-    a->busy = true;
     t.item = item_of(a);
     t.job = standalone_new_job(t.item);
     t.job->record.wanted = standalone_is_wanted(t.item);
-    controller_job(t.item->all->controller, POOL_GENERAL, work_item, done_item,
-                   mem_copy(&t, sizeof(t)));
+    controller_hold(t.item->all->controller);
+    agent_run_job(a, POOL_GENERAL, work_item, done_item, mem_copy(&t, sizeof(t)));
 }
 
 static void on_item_started(struct standalone_item *it, const struct standalone_job *job)
 {
     if (job->err.code != 0)
         log_warn("node", "start container %s: %s", it->record.id, job->err.msg);
-    if (it->agent->run >= it->agent->spec.solo.run) /* or a restart has come in between */
+    if (it->view->run >= it->view->spec.solo.run) /* or a restart has come in between */
         standalone_answer(it, WAITS_START, job->err.code == 0 ? NULL : &job->err);
     agent_on_started(it->agent, &job->err);
 }
@@ -105,7 +104,7 @@ static void on_item_saved(struct standalone_item *it, const struct standalone_jo
     }
     log_warn("node", "save the desired state of container %s: %s", it->record.id, job->err.msg);
     if (job->record.wanted) {
-        it->agent->spec.solo.run = 0;
+        standalone_request(it, 0, it->view->spec.solo.grace_ms);
         standalone_answer(it, WAITS_START, &job->err);
     } else {
         it->save_ms = clock_boot_ms() + SAVE_AGAIN_MS;
@@ -116,9 +115,11 @@ static void on_item_saved(struct standalone_item *it, const struct standalone_jo
 static void save_record(struct agent *a)
 {
     struct standalone_item *it = item_of(a);
-    if (a->ready && a->run >= a->spec.solo.run)
-        a->spec.solo.run = 0; /* its restart policy is done with it */
-    const bool is_saved = it->record.wanted == standalone_is_wanted(it) || agent_should_end(a);
+    /* Its restart policy may be done with it. */
+    if (standalone_is_wanted(it) && it->view->ready && it->view->run >= it->view->spec.solo.run)
+        standalone_request(it, 0, it->view->spec.solo.grace_ms);
+    const bool is_saved =
+        it->record.wanted == standalone_is_wanted(it) || agent_should_end(it->view);
     if (is_saved || clock_boot_ms() >= it->save_ms)
         it->save_ms = 0;
     if (!is_saved && it->save_ms == 0)
@@ -127,9 +128,7 @@ static void save_record(struct agent *a)
 
 static const struct gate *const *item_gates(void)
 {
-    static const struct gate record_gate = {.step = save_record};
-    static const struct gate *const gates[] = {&record_gate, &docker_run_gate, &shutdown_gate,
-                                               NULL};
+    static const struct gate *const gates[] = {&docker_run_gate, &shutdown_gate, NULL};
     return gates;
 }
 
@@ -137,7 +136,7 @@ static const struct gate *const *item_gates(void)
 
 static void wake_items(struct agent *a)
 {
-    controller_wake(a->daemon->task->standalone->controller);
+    controller_wake(agent_view_of(a)->daemon->task->standalone->controller);
 }
 
 static void end_item(struct agent *a)
@@ -149,25 +148,27 @@ static void end_item(struct agent *a)
 static void on_item_stepped(struct agent *a)
 {
     struct standalone_item *it = item_of(a);
-    const int64_t dues_ms[] = {agent_due_ms(a), a->busy ? 0 : it->save_ms};
+    const int64_t dues_ms[] = {agent_due_ms(a), it->view->busy ? 0 : it->save_ms};
     for (size_t i = 0; i < ARRAY_SIZE(dues_ms); i++)
         if (dues_ms[i] != 0)
             controller_wake_in(it->all->controller, MAX(1, dues_ms[i] - clock_boot_ms()));
-    if (agent_is_running(a))
+    if (agent_is_running(it->view))
         return;
-    if (!a->busy || standalone_is_wanted(it)) /* a restart may have followed the stop */
+    if (!it->view->busy || standalone_is_wanted(it)) /* a restart may have followed the stop */
         standalone_answer(it, WAITS_STOP, NULL);
-    if (!a->busy && !standalone_is_wanted(it))
+    if (!it->view->busy && !standalone_is_wanted(it))
         standalone_fail(it, WAITS_START, ERR_CONFLICT, "was stopped before it started");
 }
 
 static const struct agent_owner standalone_owner = {
+    .policy = &docker_run_policy,
     .creates_container = true,
     .gates = item_gates,
     .start = start_item,
     .look = look_at_item,
     .remove = remove_item,
     .request_end = end_item,
+    .on_step = save_record,
     .on_stepped = on_item_stepped,
     .on_removed = wake_items,
 };
@@ -199,14 +200,21 @@ void standalone_adopt(struct standalone_item *it, const struct container_state *
         spec.solo.run = task.run + (state->stop_due_ms != 0); /* it was being restarted */
     if (state->stop_due_ms != 0)
         spec.solo.grace_ms = MAX(1, state->stop_due_ms - clock_boot_ms());
-    it->agent = agent_new(it->all->daemon, &task, &spec);
-    it->agent->owner = &standalone_owner;
-    str_fill(it->agent->id, sizeof(it->agent->id), record->id);
+    it->agent = agent_new(it->all->daemon, &standalone_owner, record->id, &task, &spec);
+    it->view = agent_view_of(it->agent);
     agent_adopt(it->agent, state);
     agent_step(it->agent);
 }
 
 bool standalone_is_wanted(const struct standalone_item *it)
 {
-    return it->agent->spec.solo.run != 0;
+    return it->view->spec.solo.run != 0;
+}
+
+void standalone_request(struct standalone_item *it, int64_t run, int64_t grace_ms)
+{
+    struct spec spec = it->view->spec; /* shallow */
+    spec.solo.run = run;
+    spec.solo.grace_ms = grace_ms;
+    agent_on_spec_edited(it->agent, &spec);
 }

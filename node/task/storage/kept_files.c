@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/storage/storage_watcher.h"
 #include "runtime/volume/old_data.h"
 #include "store/level.h"
@@ -19,7 +19,7 @@ enum {
 
 /* --- one task --------------------------------------------------------------------------------- */
 
-void kept_files_begin(const struct agent *a, struct kept_files *ret)
+void kept_files_begin(const struct agent_view *a, struct kept_files *ret)
 {
     struct store *store = a->daemon->store;
     const struct task *task = &a->task;

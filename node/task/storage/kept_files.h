@@ -16,7 +16,7 @@
 
 #define KEPT_FILES_BUDGET_BYTES (INT64_C(2) << 30)
 
-struct agent;
+struct agent_view;
 struct daemon;
 
 struct kept_files {
@@ -27,7 +27,7 @@ struct kept_files {
 } RECORD(kept_files);
 
 /* Decide whether the data of the task of @a is kept. The caller releases *@ret. */
-void kept_files_begin(const struct agent *a, struct kept_files *ret);
+void kept_files_begin(const struct agent_view *a, struct kept_files *ret);
 
 /* Keep the data of container @id. After a failure, the container must not be removed. Blocking. */
 int kept_files_save(struct runtime *rt, const char *id, struct kept_files *kept, struct err *err);

@@ -11,8 +11,9 @@
 #include "node/common/data_loss_check_input.h"
 #include "node/common/job_pools.h"
 #include "node/storage/transfer/transfer.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
+#include "node/task/gates/live_move_gate.h"
 #include "node/task/reconcile.h"
 #include "node/task/storage/replica_volumes.h"
 #include "node/task/storage/slot_move.h"
@@ -28,8 +29,24 @@ enum {
     CLAIM_RETRY_MS = 1000,
 };
 
+struct slot_gate {
+    struct slot_mounts mounts;
+    bool known;            /* @mounts were read */
+    bool claimed;          /* the slot's row is up to date, so no claim is needed */
+    bool claiming;         /* a claim is under way */
+    int64_t retry_ms;      /* boot time before which a failed claim is not repeated */
+    int64_t open_until_ms; /* the volumes were just checked, so a start may go ahead until then */
+    bool lacks_data;       /* the last check found that one of the volumes is missing */
+    /* The old task was started by release 0.9.0 or earlier, so its data is moved into volumes only
+     * when it ends (slot_mounts.h). */
+    bool follows_legacy;
+    bool has_copy;                 /* the data is here, and the end of a live move will claim it */
+    struct slot_move *move;        /* the copy from another node that is under way, or NULL */
+    const struct agent_view *task; /* the task that @move is for */
+    bool awaits_move; /* @move is copying the last changes, and the agent is busy until it ends */
+};
+
 struct slot_job {
-    struct agent *agent;
     struct runtime *runtime;
     struct slot_owner owner;
     char id[24];
@@ -40,12 +57,12 @@ struct slot_job {
     struct slot_copy current;             /* the slot's, when the job began */
     struct task_storage expected, others; /* the task's volumes that it lists, and the rest */
     struct err err;
-    void (*done)(struct agent *a, struct slot_job *job);
+    struct ruling (*done)(const struct agent_view *a, struct slot_gate *gate, struct slot_job *job);
 };
 
 /* --- what the state says ---------------------------------------------------------------------- */
 
-static bool find_data(const struct agent *a, struct slot_data *ret_data)
+static bool find_data(const struct agent_view *a, struct slot_data *ret_data)
 {
     const struct slot_owner owner = slot_owner_of(&a->task, &a->spec);
     cleanup_free char *name =
@@ -53,12 +70,12 @@ static bool find_data(const struct agent *a, struct slot_data *ret_data)
     return owner.kept && store_find(a->daemon->store, TABLE_SLOT_DATA, name, ret_data) == 0;
 }
 
-static bool owns(const struct agent *a, const struct slot_data *data)
+static bool owns(const struct agent_view *a, const struct slot_data *data)
 {
     return slot_copy_is(&data->current, a->daemon->name, a->task.volume_generation);
 }
 
-static bool is_same_machine(const struct agent *a, const struct slot_copy *copy)
+static bool is_same_machine(const struct agent_view *a, const struct slot_copy *copy)
 {
     cleanup_of(node) struct node node = {0};
     return store_find(a->daemon->store, TABLE_NODE, str_or_empty(copy->node), &node) == 0 &&
@@ -66,7 +83,7 @@ static bool is_same_machine(const struct agent *a, const struct slot_copy *copy)
 }
 
 /* Another task of the slot may still write, on a node that will say when it has stopped. */
-static bool has_writer(const struct agent *a)
+static bool has_writer(const struct agent_view *a)
 {
     struct store *store = a->daemon->store;
     struct task *tasks;
@@ -85,7 +102,7 @@ static bool has_writer(const struct agent *a)
 }
 
 /* A companion of the slot's former task may still write to its volumes on @node. */
-static bool has_borrower(const struct agent *a, const struct node *node)
+static bool has_borrower(const struct agent_view *a, const struct node *node)
 {
     struct store *store = a->daemon->store;
     struct task *tasks;
@@ -107,11 +124,12 @@ static bool has_borrower(const struct agent *a, const struct node *node)
 }
 
 /* True when a backup of each volume that the task would miss of @current was restored for it. */
-static bool is_restored(const struct agent *a, const struct slot_copy *current)
+static bool is_restored(const struct agent_view *a, const struct slot_gate *gate,
+                        const struct slot_copy *current)
 {
     const struct slot_owner owner = slot_owner_of(&a->task, &a->spec);
-    for (size_t i = 0; i < a->slot.mounts.targets_n; i++) {
-        const char *target = a->slot.mounts.targets[i];
+    for (size_t i = 0; i < gate->mounts.targets_n; i++) {
+        const char *target = gate->mounts.targets[i];
         cleanup_free char *item =
             slot_volume_name(owner.stack, owner.service, owner.slot, 0, target);
         cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, item);
@@ -127,9 +145,9 @@ static bool is_restored(const struct agent *a, const struct slot_copy *current)
 }
 
 /* An agent here of a task of the same slot that has run and is not removed yet. */
-static const struct agent *find_predecessor(const struct agent *a)
+static const struct agent_view *find_predecessor(const struct agent_view *a)
 {
-    const struct agent *other = reconcile_agents(a->daemon->task->reconcile);
+    const struct agent_view *other = reconcile_agents(a->daemon->task->reconcile);
     for (; other; other = other->next)
         if (other != a && other->phase != AGENT_GONE && other->run > 0 &&
             other->task.slot == a->task.slot && str_equal(other->task.stack, a->task.stack) &&
@@ -150,30 +168,32 @@ static void on_claimed(void *arg, const struct change_result *result)
     cleanup_free struct claim *claim = arg;
     if (claim->daemon->stopping)
         return;
-    struct agent *a = reconcile_find(claim->daemon->task->reconcile, claim->task_id);
+    const struct agent_view *a = reconcile_find(claim->daemon->task->reconcile, claim->task_id);
     if (!a)
         return;
-    a->slot.claiming = false;
+    struct slot_gate *gate = gate_state(a, &slot_gate);
+    gate->claiming = false;
     if (result->err.code != 0) {
         log_info("node", "cannot record the volumes of %s: %s", a->id, result->err.msg);
-        a->slot.retry_ms = clock_boot_ms() + CLAIM_RETRY_MS;
+        gate->retry_ms = clock_boot_ms() + CLAIM_RETRY_MS;
     }
-    agent_step(a);
+    reconcile_step(a->daemon->task->reconcile, a->task_id);
 }
 
-static void claim(struct agent *a, enum slot_outcome outcome, const struct slot_copy *from)
+static void claim(const struct agent_view *a, struct slot_gate *gate, enum slot_outcome outcome,
+                  const struct slot_copy *from)
 {
-    const struct slot_mounts *mounts = &a->slot.mounts;
+    const struct slot_mounts *mounts = &gate->mounts;
     struct change_slot_claim change = {.task_id = a->task_id,
                                        .outcome = outcome,
                                        .from_node = from->node,
                                        .from_generation = from->generation};
     if (outcome == SLOT_COPIED && live_gate_has_turn(a)) {
-        a->slot.has_copy = true;
+        gate->has_copy = true;
         reconcile_wake(a->daemon->task->reconcile);
         return;
     }
-    if (a->slot.claiming || clock_boot_ms() < a->slot.retry_ms)
+    if (gate->claiming || clock_boot_ms() < gate->retry_ms)
         return;
     if (outcome == SLOT_KEPT) {
         change.targets = mounts->targets;
@@ -181,14 +201,15 @@ static void claim(struct agent *a, enum slot_outcome outcome, const struct slot_
     }
     struct claim *pending = mem_alloc(1, sizeof(*pending));
     *pending = (struct claim){.daemon = a->daemon, .task_id = a->task_id};
-    a->slot.claiming = true;
+    gate->claiming = true;
     propose_change(a->daemon->member->propose, CHANGE_SLOT_CLAIM, &change, NULL, PROPOSE_TIMEOUT_MS,
                    on_claimed, pending);
 }
 
-static bool is_recorded(const struct agent *a, const struct slot_data *data)
+static bool is_recorded(const struct agent_view *a, const struct slot_gate *gate,
+                        const struct slot_data *data)
 {
-    const struct slot_mounts *mounts = &a->slot.mounts;
+    const struct slot_mounts *mounts = &gate->mounts;
     if (mounts->targets_n == 0)
         return data->id == 0 || data->unused;
     bool all =
@@ -199,46 +220,40 @@ static bool is_recorded(const struct agent *a, const struct slot_data *data)
 }
 
 /* Of a task whose volumes exist. */
-static void record_volumes(struct agent *a)
+static void record_volumes(const struct agent_view *a, struct slot_gate *gate)
 {
-    struct slot_gate *gate = &a->slot;
     cleanup_of(slot_data) struct slot_data data = {0};
     if (gate->claimed || gate->claiming || store_level(a->daemon->store) < SLOT_DATA_LEVEL)
         return;
     bool usable = !find_data(a, &data) || owns(a, &data);
-    if (a->row_gone || is_recorded(a, &data) || (!usable && a->task.desired != DESIRED_RUN))
+    if (a->row_gone || is_recorded(a, gate, &data) || (!usable && a->task.desired != DESIRED_RUN))
         gate->claimed = true;
     else if (usable || gate->mounts.targets_n == 0)
-        claim(a, SLOT_KEPT, &data.current);
+        claim(a, gate, SLOT_KEPT, &data.current);
     else if (!has_writer(a)) /* it started before the other node's claim was known */
-        claim(a, SLOT_MISSED, &data.current);
+        claim(a, gate, SLOT_MISSED, &data.current);
 }
 
 /* --- jobs ------------------------------------------------------------------------------------- */
 
-static void on_done(void *arg)
+static struct ruling on_done(const struct agent_view *a, void *state, void *arg)
 {
     struct slot_job *job = arg;
-    struct agent *a = job->agent;
-    a->busy = false;
-    if (!a->daemon->stopping) {
-        job->done(a, job);
-        agent_step(a);
-    }
+    const struct ruling ruling = a->daemon->stopping ? RULING_GO : job->done(a, state, job);
     slot_mounts_release(&job->mounts);
     task_storage_release(&job->expected);
     task_storage_release(&job->others);
     record_release(&stateful_type, &job->stateful);
     record_release(&slot_copy_type, &job->current);
     free(job);
+    return ruling;
 }
 
-static struct slot_job *new_job(struct agent *a, const struct slot_copy *current,
-                                void (*done)(struct agent *a, struct slot_job *job))
+static struct slot_job *new_job(const struct agent_view *a, const struct slot_copy *current,
+                                struct ruling (*done)(const struct agent_view *a,
+                                                      struct slot_gate *gate, struct slot_job *job))
 {
-    check(!a->busy);
     struct slot_job *job = mem_alloc(1, sizeof(*job));
-    job->agent = a;
     job->runtime = a->daemon->runtime;
     job->owner = slot_owner_of(&a->task, &a->spec);
     str_fill(job->id, sizeof(job->id), a->id);
@@ -247,7 +262,6 @@ static struct slot_job *new_job(struct agent *a, const struct slot_copy *current
     job->done = done;
     if (current && current->targets_n > 0)
         record_copy(&slot_copy_type, current, &job->current);
-    a->busy = true;
     return job;
 }
 
@@ -272,26 +286,28 @@ static void work_read(void *arg)
         slot_mounts_note(job->runtime, &job->owner, job->id, &ignored);
 }
 
-static void done_read(struct agent *a, struct slot_job *job)
+static struct ruling done_read(const struct agent_view *a, struct slot_gate *gate,
+                               struct slot_job *job)
 {
     bool starts = a->phase == AGENT_START;
-    if (job->discarded && starts) {
-        agent_on_discarded(a);
-    } else if (starts && (job->err.code == ERR_NOTFOUND || job->err.code == ERR_CORRUPT)) {
-        agent_on_started(a, &job->err);
-    } else if (starts && job->err.code != 0) {
-        agent_on_created(a, &job->err);
-    } else {
-        a->slot.mounts = job->mounts;
-        a->slot.known = job->err.code == 0;
-        a->slot.claimed = job->err.code != 0; /* nothing can be said until its next start */
-        job->mounts = (struct slot_mounts){0};
+    if (starts && job->discarded)
+        return (struct ruling){.verdict = GATE_RECREATE};
+    if (starts && job->err.code != 0) {
+        struct ruling failure = ruling_of_error(&job->err);
+        if (job->err.code == ERR_NOTFOUND || job->err.code == ERR_CORRUPT)
+            failure.requests = REQUEST_NO_DELAY; /* a new container will have its files */
+        return failure;
     }
+    gate->mounts = job->mounts;
+    gate->known = job->err.code == 0;
+    gate->claimed = job->err.code != 0; /* nothing can be said until its next start */
+    job->mounts = (struct slot_mounts){0};
+    return RULING_GO;
 }
 
-static void read_mounts(struct agent *a)
+static struct ruling read_mounts(const struct agent_view *a)
 {
-    daemon_job(a->daemon, POOL_GENERAL, work_read, on_done, new_job(a, NULL, done_read));
+    return (struct ruling){.job = {POOL_GENERAL, work_read, on_done, new_job(a, NULL, done_read)}};
 }
 
 /* Not so if the disk for all volumes is missing, or the data has moved: those have other remedies.
@@ -304,15 +320,16 @@ static bool is_missing_volume(const struct err *err)
 }
 
 /* The slot's data, @current, is not on the node that should have it. */
-static void on_missing(struct agent *a, const struct slot_copy *current, const struct err *why)
+static struct ruling on_missing(const struct agent_view *a, struct slot_gate *gate,
+                                const struct slot_copy *current, const struct err *why)
 {
     const struct slot_owner owner = slot_owner_of(&a->task, &a->spec);
     struct err err;
     cleanup_of(slot_data) struct slot_data data = {0};
     find_data(a, &data);
     if (!is_same_machine(a, current) && !stateful_waits_for_data(&a->spec) && !data.awaited) {
-        claim(a, SLOT_MISSED, current);
-        return;
+        claim(a, gate, SLOT_MISSED, current);
+        return RULING_GO;
     }
     cleanup_free char *name = owner.slot != 0
                                   ? slot_data_name(owner.stack, owner.service, owner.slot, NULL)
@@ -322,7 +339,7 @@ static void on_missing(struct agent *a, const struct slot_copy *current, const s
         "the task's data is gone from %.40s (volume %.100s); restore it, or run 'wherry volume "
         "%s %.60s'",
         current->node, why->object, owner.slot != 0 ? "abandon" : "renew", name);
-    agent_on_created(a, &err);
+    return ruling_of_error(&err);
 }
 
 /* Once it is known to be missing, an empty directory must not make up for it. */
@@ -354,121 +371,134 @@ static void work_prepare(void *arg)
     task_storage_note(rt, &job->others);
 }
 
-static void done_prepare(struct agent *a, struct slot_job *job)
+static struct ruling done_prepare(const struct agent_view *a, struct slot_gate *gate,
+                                  struct slot_job *job)
 {
-    a->slot.lacks_data = is_missing_volume(&job->err);
-    if (job->err.code == 0)
-        a->slot.open_until_ms = clock_boot_ms() + OPEN_MS;
-    else if (a->slot.lacks_data)
-        on_missing(a, &job->current, &job->err);
-    else
-        agent_on_created(a, &job->err);
+    gate->lacks_data = is_missing_volume(&job->err);
+    if (job->err.code != 0)
+        return gate->lacks_data ? on_missing(a, gate, &job->current, &job->err)
+                                : ruling_of_error(&job->err);
+    gate->open_until_ms = clock_boot_ms() + OPEN_MS;
+    return RULING_GO;
 }
 
 /* Check and create the task's volumes. @current, which may be NULL, lists those that must exist. */
-static void prepare_volumes(struct agent *a, const struct slot_copy *current)
+static struct ruling prepare_volumes(const struct agent_view *a, const struct slot_gate *gate,
+                                     const struct slot_copy *current)
 {
     struct daemon *d = a->daemon;
     struct slot_job *job = new_job(a, current, done_prepare);
-    for (size_t i = 0; i < a->slot.mounts.targets_n; i++) {
-        const char *target = a->slot.mounts.targets[i];
+    for (size_t i = 0; i < gate->mounts.targets_n; i++) {
+        const char *target = gate->mounts.targets[i];
         const bool is_expected = slot_copy_has(&job->current, target);
         char *key = slot_owner_volume(&job->owner, target);
         struct storage_use *use =
             &task_storage_add(is_expected ? &job->expected : &job->others, key)->use;
         *use = storage_use_of(d, key);
         use->existed = is_expected;
-        use->settle = is_expected && a->slot.lacks_data;
+        use->settle = is_expected && gate->lacks_data;
     }
-    daemon_job(d, POOL_GENERAL, work_prepare, on_done, job);
+    return (struct ruling){.job = {POOL_GENERAL, work_prepare, on_done, job}};
 }
 
 /* --- moves ------------------------------------------------------------------------------------ */
 
-static void end_move(struct agent *a)
+static void end_move(struct slot_gate *gate)
 {
-    slot_move_end(steal(&a->slot.move));
-    a->busy &= !a->slot.awaits_move;
-    a->slot.awaits_move = false;
+    slot_move_end(steal(&gate->move));
+    gate->awaits_move = false;
 }
 
-static void say_copying(struct agent *a)
+static struct ruling wait_for_copy(const struct slot_gate *gate)
 {
-    const struct slot_move_status *status = slot_move_status(a->slot.move);
+    const struct slot_move_status *status = slot_move_status(gate->move);
     char percent[32] = "";
     if (status->percent > 0)
         snprintf(percent, sizeof(percent), ", %" PRId64 "%%", status->percent);
-    cleanup_free char *text = str_printf("copying its data from %s%s", status->from.node, percent);
     /* Rollouts wait for the second reason as long as it takes (store/task/task_kept_stopped.h). */
-    agent_say(a, TASK_WAITING, a->slot.awaits_move ? REASON_WAITING_FOR_DATA : REASON_VOLUME_MOVING,
-              text);
+    return ruling_of(GATE_WAIT, gate->awaits_move ? REASON_WAITING_FOR_DATA : REASON_VOLUME_MOVING,
+                     "copying its data from %s%s", status->from.node, percent);
 }
 
-static void on_copy_failed(struct agent *a, const struct slot_copy *from, struct err err)
+static struct ruling on_copy_failed(const struct agent_view *a, const struct slot_copy *from,
+                                    struct err err)
 {
     err_wrap(&err, "cannot copy its data from %s", from->node);
     /* This gives the move up (scheduler/placement/elsewhere.h), which older nodes would refuse. */
     if (store_level(a->daemon->store) >= TRANSFER_LEVEL)
         err.reason = REASON_VOLUME_MOVE_FAILED;
-    a->ready = false;
-    agent_on_created(a, &err);
+    struct ruling failure = ruling_of_error(&err);
+    failure.requests = REQUEST_NOT_READY;
+    return failure;
+}
+
+static struct ruling judge_move(const struct agent_view *a, void *state)
+{
+    struct slot_gate *gate = state;
+    const struct slot_move_status *status = slot_move_status(gate->move);
+    const bool was_awaited = gate->awaits_move;
+    const bool is_held = a->task.desired == DESIRED_READY && !a->busy;
+    if (status->state == SLOT_MOVE_COPYING && (was_awaited || is_held))
+        return wait_for_copy(gate);
+    if (status->state >= SLOT_MOVE_DONE)
+        end_move(gate);
+    if (a->daemon->stopping)
+        return RULING_GO;
+    if (status->state == SLOT_MOVE_DONE)
+        claim(a, gate, SLOT_COPIED, &status->from);
+    else if (was_awaited && is_missing_volume(&status->err))
+        return on_missing(a, gate, &status->from, &status->err);
+    else if (status->err.reason == REASON_NO_SUCH_VOLUME)
+        gate->follows_legacy = true; /* lost data has another reason */
+    else if (status->state == SLOT_MOVE_FAILED && (was_awaited || is_held))
+        return on_copy_failed(a, &status->from, status->err);
+    return RULING_GO;
 }
 
 static void on_move_status(void *arg)
 {
-    struct agent *a = arg;
-    const struct slot_move_status *status = slot_move_status(a->slot.move);
-    const bool was_awaited = a->slot.awaits_move;
-    const bool is_held = a->task.desired == DESIRED_READY && !a->busy;
-    if (status->state == SLOT_MOVE_COPYING && (was_awaited || is_held))
-        say_copying(a);
-    if (status->state >= SLOT_MOVE_DONE)
-        end_move(a);
-    if (a->daemon->stopping)
-        return;
-    if (status->state == SLOT_MOVE_DONE)
-        claim(a, SLOT_COPIED, &status->from);
-    else if (was_awaited && is_missing_volume(&status->err))
-        on_missing(a, &status->from, &status->err);
-    else if (status->err.reason == REASON_NO_SUCH_VOLUME)
-        a->slot.follows_legacy = true; /* lost data has another reason */
-    else if (status->state == SLOT_MOVE_FAILED && (was_awaited || is_held))
-        on_copy_failed(a, &status->from, status->err);
-    agent_step(a);
+    const struct slot_gate *gate = arg;
+    const struct agent_view *a = gate->task;
+    reconcile_notify(a->daemon->task->reconcile, a->task_id, &slot_gate);
+    reconcile_step(a->daemon->task->reconcile, a->task_id);
 }
 
-static bool moves_from(const struct agent *a, const struct slot_copy *current)
+static bool moves_from(const struct slot_gate *gate, const struct slot_copy *current)
 {
-    return a->slot.move &&
-           record_equal(&slot_copy_type, &slot_move_status(a->slot.move)->from, current);
+    return gate->move &&
+           record_equal(&slot_copy_type, &slot_move_status(gate->move)->from, current);
 }
 
-static void begin_move(struct agent *a, int64_t node_id, const struct slot_copy *current)
+static void begin_move(const struct agent_view *a, struct slot_gate *gate, int64_t node_id,
+                       const struct slot_copy *current)
 {
     const struct slot_owner owner = slot_owner_of(&a->task, &a->spec);
-    if (moves_from(a, current))
+    if (moves_from(gate, current))
         return;
-    end_move(a);
-    a->slot.move = slot_move_new(a->daemon, node_id, current, &owner, on_move_status, a);
+    end_move(gate);
+    gate->task = a;
+    gate->move = slot_move_new(a->daemon, node_id, current, &owner, on_move_status, gate);
 }
 
-static void finish_move(struct agent *a, int64_t node_id, const struct slot_copy *current)
+static struct ruling finish_move(const struct agent_view *a, struct slot_gate *gate,
+                                 int64_t node_id, const struct slot_copy *current)
 {
-    begin_move(a, node_id, current);
-    slot_move_finish(a->slot.move);
-    a->busy = a->slot.awaits_move = true;
-    say_copying(a);
+    begin_move(a, gate, node_id, current);
+    slot_move_finish(gate->move);
+    gate->awaits_move = true;
+    return wait_for_copy(gate);
 }
 
 /* If @a is held to follow a task that has the slot's data on another node, get that node and the
  * data. */
-static bool follows_data(const struct agent *a, struct node *ret_node, struct slot_data *ret_data)
+static bool follows_data(const struct agent_view *a, const struct slot_gate *gate,
+                         struct node *ret_node, struct slot_data *ret_data)
 {
     struct store *store = a->daemon->store;
     struct task *tasks;
     size_t n;
     bool found = false;
-    if (a->task.desired != DESIRED_READY || a->task.renews_volumes || a->slot.follows_legacy ||
+    if (a->task.desired != DESIRED_READY || a->task.renews_volumes || gate->follows_legacy ||
         store_level(store) < TRANSFER_LEVEL || !find_data(a, ret_data) ||
         !slot_data_is_used(ret_data) ||
         store_find(store, TABLE_NODE, str_or_empty(ret_data->current.node), ret_node) < 0 ||
@@ -482,50 +512,51 @@ static bool follows_data(const struct agent *a, struct node *ret_node, struct sl
     return found;
 }
 
-static struct ruling check_copy_ahead(const struct agent *a)
+static struct ruling check_copy_ahead(const struct agent_view *a, const struct slot_gate *gate)
 {
     cleanup_of(node) struct node node = {0};
     cleanup_of(slot_data) struct slot_data data = {0};
-    if (!follows_data(a, &node, &data))
+    if (!follows_data(a, gate, &node, &data))
         return RULING_GO;
     if (node.status != NODE_UP)
         return ruling_of(GATE_WAIT, REASON_VOLUME_UNAVAILABLE, "its data is on %s, which is down",
                          node.name);
-    const bool has_caught_up = moves_from(a, &data.current) &&
-                               slot_move_status(a->slot.move)->state == SLOT_MOVE_CAUGHT_UP;
+    const bool has_caught_up = moves_from(gate, &data.current) &&
+                               slot_move_status(gate->move)->state == SLOT_MOVE_CAUGHT_UP;
     return has_caught_up ? RULING_GO : RULING_WAIT;
 }
 
-static void copy_ahead(struct agent *a)
+static struct ruling copy_ahead(const struct agent_view *a, struct slot_gate *gate)
 {
     cleanup_of(node) struct node node = {0};
     cleanup_of(slot_data) struct slot_data data = {0};
-    if (!follows_data(a, &node, &data) || node.status != NODE_UP) {
-        end_move(a);
-        return;
+    if (!follows_data(a, gate, &node, &data) || node.status != NODE_UP) {
+        end_move(gate);
+        return RULING_GO;
     }
-    begin_move(a, node.id, &data.current);
-    say_copying(a);
+    begin_move(a, gate, node.id, &data.current);
+    return wait_for_copy(gate);
 }
 
 /* --- the gate --------------------------------------------------------------------------------- */
 
 /* As long as its tasks would wait for @node, which is down (scheduler/failover/patience.h). */
-static bool waits_for_node(const struct agent *a, const struct node *node)
+static bool waits_for_node(const struct agent_view *a, const struct node *node)
 {
     const int64_t patience_ms = patience_for_slot_volumes(&a->spec, node);
     return node->id != 0 && patience_ms != 0 &&
            (patience_ms < 0 || daemon_now_ms(a->daemon) - node->status_ms < patience_ms);
 }
 
-static void wait_for_predecessor(struct agent *a)
+static struct ruling wait_for_predecessor(void)
 {
-    agent_say(a, TASK_WAITING, REASON_WAITING_FOR_DATA,
-              "waits for the previous task to release its volumes");
+    return ruling_of(GATE_WAIT, REASON_WAITING_FOR_DATA,
+                     "waits for the previous task to release its volumes");
 }
 
 /* The node with data that must not be missed is down or gone. Only a user can give up. */
-static void wait_for_data(struct agent *a, const struct slot_data *data, const struct node *node)
+static struct ruling wait_for_data(const struct agent_view *a, struct slot_gate *gate,
+                                   const struct slot_data *data, const struct node *node)
 {
     cleanup_free char *text =
         node->id ? str_printf("its data is on %s, which is down", node->name)
@@ -533,42 +564,45 @@ static void wait_for_data(struct agent *a, const struct slot_data *data, const s
                               "volume abandon %.100s'",
                               data->current.node,
                               data->awaited ? "has not joined yet" : "was removed", data->name);
-    if (is_restored(a, &data->current))
-        claim(a, SLOT_RENEWED, &data->current);
-    else
-        agent_say(a, TASK_WAITING, REASON_VOLUME_UNAVAILABLE, text);
+    if (!is_restored(a, gate, &data->current))
+        return ruling_of(GATE_WAIT, REASON_VOLUME_UNAVAILABLE, "%s", text);
+    claim(a, gate, SLOT_RENEWED, &data->current);
+    return RULING_GO;
 }
 
 /* The slot's current data is not this task's generation. */
-static void take_over(struct agent *a, const struct slot_data *data)
+static struct ruling take_over(const struct agent_view *a, struct slot_gate *gate,
+                               const struct slot_data *data)
 {
     const struct slot_copy *current = &data->current;
     cleanup_of(node) struct node node = {0};
     bool up = store_find(a->daemon->store, TABLE_NODE, str_or_empty(current->node), &node) == 0 &&
               node.status == NODE_UP;
     if (a->task.renews_volumes) {
-        claim(a, SLOT_RENEWED, current);
+        claim(a, gate, SLOT_RENEWED, current);
     } else if (current->targets_n == 0) {
-        claim(a, SLOT_COPIED, current);
+        claim(a, gate, SLOT_COPIED, current);
     } else if (has_writer(a) || (up && has_borrower(a, &node))) {
-        wait_for_predecessor(a);
+        return wait_for_predecessor();
     } else if (up) {
-        finish_move(a, node.id, current);
+        return finish_move(a, gate, node.id, current);
     } else if (stateful_waits_for_data(&a->spec) || data->awaited) {
-        wait_for_data(a, data, &node);
+        return wait_for_data(a, gate, data, &node);
     } else if (waits_for_node(a, &node)) {
-        cleanup_free char *text = str_printf("its data is on %s, which is down", node.name);
-        agent_say(a, TASK_WAITING, REASON_VOLUME_UNAVAILABLE, text);
+        return ruling_of(GATE_WAIT, REASON_VOLUME_UNAVAILABLE, "its data is on %s, which is down",
+                         node.name);
     } else {
-        claim(a, SLOT_MISSED, current);
+        claim(a, gate, SLOT_MISSED, current);
     }
+    return RULING_GO;
 }
 
-static struct ruling check_slot(const struct agent *a, enum gate_stage stage)
+static struct ruling check_slot(const struct agent_view *a, const void *state,
+                                enum gate_stage stage)
 {
-    const struct slot_gate *gate = &a->slot;
+    const struct slot_gate *gate = state;
     if (stage == STAGE_CREATE)
-        return check_copy_ahead(a);
+        return check_copy_ahead(a, gate);
     if (stage != STAGE_START || spec_is_standalone(&a->spec))
         return RULING_GO;
     const bool has_none = gate->mounts.legacy || (!gate->mounts.targets_n && !gate->mounts.has_own);
@@ -576,70 +610,105 @@ static struct ruling check_slot(const struct agent *a, enum gate_stage stage)
                                                                               : RULING_WAIT;
 }
 
-static void on_slot_start(struct agent *a)
+static struct ruling on_slot_start(const struct agent_view *a, void *state)
 {
-    a->slot.open_until_ms = 0;
-    end_move(a); /* it has turned out to need none */
+    struct slot_gate *gate = state;
+    gate->open_until_ms = 0;
+    end_move(gate); /* it has turned out to need none */
     if (!spec_is_standalone(&a->spec))
-        record_volumes(a);
+        record_volumes(a, gate);
+    return RULING_GO;
 }
 
-static void get_data(struct agent *a)
+static struct ruling get_data(const struct agent_view *a, void *state)
 {
-    const struct slot_gate *gate = &a->slot;
-    if (a->phase == AGENT_CREATE) {
-        copy_ahead(a);
-        return;
-    }
-    if (!gate->known) {
-        read_mounts(a);
-        return;
-    }
+    struct slot_gate *gate = state;
+    if (a->phase == AGENT_CREATE)
+        return copy_ahead(a, gate);
+    if (!gate->known)
+        return read_mounts(a);
     if (a->run == 0 && (gate->claiming || clock_boot_ms() < gate->retry_ms))
-        return;
-    const struct agent *predecessor = gate->mounts.targets_n ? find_predecessor(a) : NULL;
+        return RULING_GO;
+    const struct agent_view *predecessor = gate->mounts.targets_n ? find_predecessor(a) : NULL;
     if (predecessor) {
         /* Without a row the scheduler waits for this task to start first. */
         if (store_level(a->daemon->store) < SLOT_DATA_LEVEL && predecessor->task_id < a->task_id &&
             predecessor->task.desired == DESIRED_RUN && !predecessor->halted)
             reconcile_replace(a->daemon->task->reconcile, predecessor->id);
-        wait_for_predecessor(a);
-        return;
+        return wait_for_predecessor();
     }
     cleanup_of(slot_data) struct slot_data data = {0};
     bool foreign = gate->mounts.targets_n > 0 && find_data(a, &data) && !owns(a, &data);
     if (foreign && a->run == 0 && !gate->has_copy)
-        take_over(a, &data);
-    else
-        prepare_volumes(a, foreign ? NULL : &data.current);
+        return take_over(a, gate, &data);
+    return prepare_volumes(a, gate, foreign ? NULL : &data.current);
 }
 
 /* Drop a move that is no longer needed, and tell the cluster of the volumes of a task that has run.
  */
-static void step_slot(struct agent *a)
+static struct ruling step_slot(const struct agent_view *a, void *state)
 {
+    struct slot_gate *gate = state;
     bool has_run = a->phase == AGENT_RUN || a->phase == AGENT_DELAY || a->phase == AGENT_DONE;
     if (agent_should_end(a))
-        end_move(a);
-    if (a->slot.claimed || !has_run || spec_is_standalone(&a->spec) || mode_is_job(a->spec.mode))
-        return;
-    if (a->slot.known)
-        record_volumes(a);
-    else
-        read_mounts(a);
+        end_move(gate);
+    if (gate->claimed || !has_run || spec_is_standalone(&a->spec) || mode_is_job(a->spec.mode))
+        return RULING_GO;
+    if (!gate->known)
+        return read_mounts(a);
+    record_volumes(a, gate);
+    return RULING_GO;
+}
+
+static struct ruling cancel_move(const struct agent_view *a, void *state)
+{
+    (void)a;
+    end_move(state);
+    return RULING_GO;
+}
+
+static bool is_finishing_move(const void *state)
+{
+    const struct slot_gate *gate = state;
+    return gate->awaits_move;
+}
+
+static void forget_mounts(void *state)
+{
+    struct slot_gate *gate = state;
+    slot_mounts_release(&gate->mounts);
+    gate->known = gate->claimed = false;
+    gate->open_until_ms = 0;
+}
+
+static struct ruling on_slot_create(const struct agent_view *a, void *state)
+{
+    (void)a;
+    forget_mounts(state);
+    return RULING_GO;
 }
 
 const struct gate slot_gate = {
-    .ask = check_slot, .step = step_slot, .on_wait = get_data, .on_start = on_slot_start};
+    .state_bytes = sizeof(struct slot_gate),
+    .release = forget_mounts,
+    .ask = check_slot,
+    .is_working = is_finishing_move,
+    .on[ON_STEP] = step_slot,
+    .on[ON_WAIT] = get_data,
+    .on[ON_CREATE] = on_slot_create,
+    .on[ON_START] = on_slot_start,
+    .on[ON_CANCEL] = cancel_move,
+    .on[ON_NOTIFY] = judge_move,
+};
 
-void slot_gate_cancel(struct agent *a)
+bool slot_gate_has_volumes(const struct agent_view *a)
 {
-    end_move(a);
+    const struct slot_gate *gate = gate_state(a, &slot_gate);
+    return gate->mounts.targets_n > 0;
 }
 
-void slot_gate_reset(struct agent *a)
+bool slot_gate_may_be_legacy(const struct agent_view *a)
 {
-    slot_mounts_release(&a->slot.mounts);
-    a->slot.known = a->slot.claimed = false;
-    a->slot.open_until_ms = 0;
+    const struct slot_gate *gate = gate_state(a, &slot_gate);
+    return !gate->known || gate->mounts.legacy;
 }

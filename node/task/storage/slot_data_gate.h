@@ -29,31 +29,12 @@
 
 #include "node/task/storage/slot_mounts.h"
 
-struct agent;
-struct slot_move;
+struct agent_view;
 
-/* The gate's state for one task. It is part of the task's agent (agent.h), and starts zeroed. */
-struct slot_gate {
-    struct slot_mounts mounts;
-    bool known;            /* @mounts were read */
-    bool claimed;          /* the slot's row is up to date, so no claim is needed */
-    bool claiming;         /* a claim is under way */
-    int64_t retry_ms;      /* boot time before which a failed claim is not repeated */
-    int64_t open_until_ms; /* the volumes were just checked, so a start may go ahead until then */
-    bool lacks_data;       /* the last check found that one of the volumes is missing */
-    /* The old task was started by release 0.9.0 or earlier, so its data is moved into volumes only
-     * when it ends (slot_mounts.h). */
-    bool follows_legacy;
-    bool has_copy;          /* the data is here, and the end of a live move will claim it */
-    struct slot_move *move; /* the copy from another node that is under way, or NULL */
-    bool awaits_move; /* @move is copying the last changes, and the agent is busy until it ends */
-};
+/* Return true if the container of @a is known to mount volumes of its slot. */
+bool slot_gate_has_volumes(const struct agent_view *a);
 
-/* Cancel any copy that is under way for @a, which then stops soon. Call this when the task must
- * end. */
-void slot_gate_cancel(struct agent *a);
-
-/* Free what the gate has read about the container of @a, so that it is read again. */
-void slot_gate_reset(struct agent *a);
+/* Return true unless the container of @a is known not to be a legacy one (slot_mounts.h). */
+bool slot_gate_may_be_legacy(const struct agent_view *a);
 
 #endif

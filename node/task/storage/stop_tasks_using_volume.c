@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "store/offsite/offsite_host_paths.h"
@@ -22,7 +22,8 @@ struct volume_hold {
     struct volume_hold *next;
 };
 
-static bool is_mount_of(const struct agent *a, const struct mount_spec *mount, const char *name)
+static bool is_mount_of(const struct agent_view *a, const struct mount_spec *mount,
+                        const char *name)
 {
     if (!mount_travels(mount))
         return mount->kind == MOUNT_VOLUME ? str_equal(mount->source, name)
@@ -31,7 +32,7 @@ static bool is_mount_of(const struct agent *a, const struct mount_spec *mount, c
     return str_equal(file, name);
 }
 
-bool volume_hold_applies(const struct agent *a, const char *name, bool writable)
+bool volume_hold_applies(const struct agent_view *a, const char *name, bool writable)
 {
     for (size_t i = 0; i < a->spec.mounts_n; i++)
         if ((!writable || !a->spec.mounts[i].read_only) && is_mount_of(a, &a->spec.mounts[i], name))
@@ -43,7 +44,7 @@ bool volume_hold_applies(const struct agent *a, const char *name, bool writable)
            (mode_is_global(a->spec.mode) ? 0 : a->task.slot);
 }
 
-static bool covers(const struct volume_hold *hold, const struct agent *a)
+static bool covers(const struct volume_hold *hold, const struct agent_view *a)
 {
     for (size_t i = 0; i < hold->volumes_n; i++)
         if (volume_hold_applies(a, hold->volumes[i], hold->writers_only))
@@ -51,7 +52,7 @@ static bool covers(const struct volume_hold *hold, const struct agent *a)
     return false;
 }
 
-static const struct volume_hold *find_hold(const struct agent *a)
+static const struct volume_hold *find_hold(const struct agent_view *a)
 {
     const struct volume_hold *hold = a->daemon->task->holds;
     while (hold && !covers(hold, a))
@@ -66,7 +67,8 @@ static int reason_of(const struct volume_hold *hold)
 
 static bool has_running(const struct volume_hold *hold, bool one_offs_only)
 {
-    for (const struct agent *a = reconcile_agents(hold->daemon->task->reconcile); a; a = a->next)
+    for (const struct agent_view *a = reconcile_agents(hold->daemon->task->reconcile); a;
+         a = a->next)
         if (agent_may_run(a) && covers(hold, a) && (!one_offs_only || agent_runs_once(a)))
             return true;
     return false;
@@ -115,8 +117,10 @@ void volume_hold_release(struct volume_hold *hold)
     free(hold);
 }
 
-static struct ruling check_hold(const struct agent *a, enum gate_stage stage)
+static struct ruling check_hold(const struct agent_view *a, const void *state,
+                                enum gate_stage stage)
 {
+    (void)state;
     const struct volume_hold *hold = find_hold(a);
     if (hold && (stage == STAGE_CREATE || stage == STAGE_START))
         return ruling_of(GATE_WAIT, reason_of(hold), "waits for %s", hold->purpose);

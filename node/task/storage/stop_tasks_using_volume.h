@@ -16,7 +16,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct agent;
+struct agent_view;
 struct daemon;
 struct volume_hold;
 
@@ -36,6 +36,6 @@ void volume_hold_release(struct volume_hold *hold);
 /* Return true if the task of the agent @a mounts @name. That may be a named, anonymous or
  * per-replica volume, or a file from beside the Compose file, as written_file_name() names it. If
  * @writable is set, a read-only mount does not count. */
-bool volume_hold_applies(const struct agent *a, const char *name, bool writable);
+bool volume_hold_applies(const struct agent_view *a, const char *name, bool writable);
 
 #endif

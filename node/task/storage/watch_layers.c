@@ -27,7 +27,7 @@ enum {
 #define LAYERS_KEY "layers of tasks"
 
 struct layer_look {
-    char id[sizeof(((struct agent *)0)->id)]; /* "": there is nothing to read */
+    char id[AGENT_ID_BYTES]; /* "": there is nothing to read */
     struct task_layer layer;
     int64_t entries;
 };
@@ -39,7 +39,13 @@ struct watch_layers {
     void (*on_refreshed)(struct daemon *d);
 };
 
-bool watch_layers_includes(const struct agent *a)
+struct layer_gate {
+    int64_t due_ms; /* boot time of the next look at the layer; 0: not set yet */
+};
+
+const struct gate layer_gate = {.state_bytes = sizeof(struct layer_gate)};
+
+bool watch_layers_includes(const struct agent_view *a)
 {
     return a->run > 0 && a->state != TASK_COMPLETE && !agent_should_end(a) &&
            task_layer_matters(&a->spec);
@@ -53,22 +59,23 @@ static void release_looks(void *data)
     free(steal(&w->looks));
 }
 
-static bool is_rebalanced(const struct agent *a)
+static bool is_rebalanced(const struct agent_view *a)
 {
-    const struct agent *host = agent_partner(a) ?: a;
+    const struct agent_view *host = agent_partner(a) ?: a;
     return host->task.move_to != 0 && host->task.move_is_optional && !agent_should_end(a);
 }
 
-static void consider_layer(struct watched *item, const struct agent *a, int64_t now)
+static void consider_layer(struct watched *item, const struct agent_view *a, int64_t now)
 {
     struct watch_layers *w = item->data;
     const bool is_included = watch_layers_includes(a), moves = is_rebalanced(a);
     if (!is_included && !(moves && a->task.move_awaits_check))
         return;
-    if (a->layer_due_ms == 0)
-        reconcile_find(a->daemon->task->reconcile, a->task_id)->layer_due_ms = now + LAYERS_TICK_MS;
+    struct layer_gate *gate = gate_state(a, &layer_gate);
+    if (gate->due_ms == 0)
+        gate->due_ms = now + LAYERS_TICK_MS;
     watched_tick(item, moves ? LAYERS_MOVING_MS : LAYERS_TICK_MS);
-    if (!moves && !w->wants_all && now < a->layer_due_ms)
+    if (!moves && !w->wants_all && now < gate->due_ms)
         return;
     struct layer_look *look = &LIST_ADD(w->looks);
     *look = (struct layer_look){
@@ -82,7 +89,8 @@ static bool choose_layers(struct watched *item)
     const int64_t now = clock_boot_ms();
     if (item->is_proposing)
         return false;
-    for (const struct agent *a = reconcile_agents(item->daemon->task->reconcile); a; a = a->next)
+    for (const struct agent_view *a = reconcile_agents(item->daemon->task->reconcile); a;
+         a = a->next)
         consider_layer(item, a, now);
     w->wants_all = false;
     return w->looks_n > 0;
@@ -111,15 +119,16 @@ static void report_layers(struct watched *item)
     cleanup_of(change_task_layers) struct change_task_layers change = {.node_id = d->id};
     const int64_t now = clock_boot_ms();
     for (const struct layer_look *look = w->looks; look < w->looks + w->looks_n; look++) {
-        struct agent *a = reconcile_find(d->task->reconcile, look->layer.task_id);
+        const struct agent_view *a = reconcile_find(d->task->reconcile, look->layer.task_id);
         if (!a || agent_should_end(a))
             continue;
+        struct layer_gate *gate = gate_state(a, &layer_gate);
         const bool is_news =
             look->layer.is_for_move || has_changed_much(&a->task.written, &look->layer.written);
         /* News is read again soon, in case it does not arrive. The others share one job. */
-        a->layer_due_ms = is_news ? now + LAYERS_TICK_MS
-                                  : roundup(now + 1 + look->entries * PAUSE_PER_ENTRY_MS,
-                                            (int64_t)LAYERS_PERIOD_MS);
+        gate->due_ms = is_news ? now + LAYERS_TICK_MS
+                               : roundup(now + 1 + look->entries * PAUSE_PER_ENTRY_MS,
+                                         (int64_t)LAYERS_PERIOD_MS);
         if (is_news)
             record_copy(&task_layer_type, &look->layer, &LIST_ADD(change.layers));
     }

@@ -17,7 +17,7 @@
 
 #include <stdbool.h>
 
-struct agent;
+struct agent_view;
 struct daemon;
 
 enum {
@@ -25,7 +25,7 @@ enum {
 };
 
 /* Return true if the task of @a may have data in its layer now. */
-bool watch_layers_includes(const struct agent *a);
+bool watch_layers_includes(const struct agent_view *a);
 
 /* Call this when the tasks of this node have changed. */
 void watch_layers_wake(struct daemon *d);

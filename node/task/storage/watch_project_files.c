@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/storage/storage_watcher.h"
 #include "runtime/volume/project_files_copy.h"
 #include "store/level.h"
@@ -81,13 +81,13 @@ static const struct watch_kind kind = {
     .release = release,
 };
 
-static char *key_of(const struct agent *a, const struct mount_spec *mount)
+static char *key_of(const struct agent_view *a, const struct mount_spec *mount)
 {
     return str_printf("%s:%s@%s", a->task.stack, str_or_empty(mount->source),
                       str_or_empty(mount->digest));
 }
 
-void watch_files_on_start(const struct agent *a)
+void watch_files_on_start(const struct agent_view *a)
 {
     for (size_t i = 0; i < a->spec.mounts_n; i++) {
         const struct mount_spec *mount = &a->spec.mounts[i];
@@ -106,7 +106,7 @@ void watch_files_on_start(const struct agent *a)
     }
 }
 
-void watch_files_on_removed(const struct agent *a)
+void watch_files_on_removed(const struct agent_view *a)
 {
     for (size_t i = 0; i < a->spec.mounts_n; i++) {
         if (!written_file_may_have_home(&a->spec, &a->spec.mounts[i]))

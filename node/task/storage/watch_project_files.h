@@ -13,14 +13,14 @@
 #ifndef WHERRY_NODE_TASK_STORAGE_WATCH_PROJECT_FILES_H
 #define WHERRY_NODE_TASK_STORAGE_WATCH_PROJECT_FILES_H
 
-struct agent;
+struct agent_view;
 
 /* Start watching the project files that the task of the agent @a mounts (storage_watcher.h). Call
  * this when the task has started, or was found running. */
-void watch_files_on_start(const struct agent *a);
+void watch_files_on_start(const struct agent_view *a);
 
 /* Check the project files of @a once more, and stop watching those whose change was already
  * reported. Call this when the container of @a has been removed. */
-void watch_files_on_removed(const struct agent *a);
+void watch_files_on_removed(const struct agent_view *a);
 
 #endif

@@ -6,7 +6,7 @@
 #include "base/text/shorten_message.h"
 #include "node/common/daemon.h"
 #include "node/common/waiters.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "node/task/storage/storage_watcher.h"
@@ -25,7 +25,7 @@ enum {
 /* One run of a task. */
 struct task_run {
     int64_t task_id, run;
-    char id[sizeof(((struct agent *)0)->id)];
+    char id[AGENT_ID_BYTES];
     struct task_storage storage;
     struct mounted_directory *seen; /* for each mount */
     char replaced[PATH_SHOWN_MAX];  /* the first path that was; "": none */
@@ -49,7 +49,7 @@ static void release_tasks(void *data)
     free(w->tasks);
 }
 
-static struct task_run take_run(struct watch_mounts *w, const struct agent *a)
+static struct task_run take_run(struct watch_mounts *w, const struct agent_view *a)
 {
     struct task_run task = {.task_id = a->task_id, .run = a->run};
     for (size_t i = 0; i < w->n; i++)
@@ -69,7 +69,7 @@ static size_t read_tasks(struct watch_mounts *w)
 {
     struct task_run *tasks = NULL;
     size_t n = 0, mounts = 0;
-    for (const struct agent *a = reconcile_agents(w->daemon->task->reconcile); a; a = a->next)
+    for (const struct agent_view *a = reconcile_agents(w->daemon->task->reconcile); a; a = a->next)
         if (a->phase == AGENT_RUN && a->step == 0 && a->spec.mounts_n > 0) {
             ARRAY_ADD(tasks, n) = take_run(w, a);
             mounts += tasks[n - 1].storage.mounts_n;
@@ -110,18 +110,17 @@ static void check_tasks(struct watched *item)
 
 static void tell_agent(struct watch_mounts *w, struct task_run *task)
 {
-    struct agent *a = reconcile_find(w->daemon->task->reconcile, task->task_id);
+    const struct agent_view *a = reconcile_find(w->daemon->task->reconcile, task->task_id);
     if (!a || a->phase != AGENT_RUN || a->run != task->run)
         return;
     int64_t before = a->sequence;
     if (*task->replaced) {
-        a->note_reason = REASON_STORAGE_REPLACED;
-        snprintf(a->note, sizeof(a->note),
-                 "%s was replaced or deleted; the task still has the old one", task->replaced);
-        agent_say(a, TASK_RUNNING, a->note_reason, a->note);
+        char note[sizeof(a->note)];
+        snprintf(note, sizeof(note), "%s was replaced or deleted; the task still has the old one",
+                 task->replaced);
+        reconcile_note(a->daemon->task->reconcile, a->task_id, REASON_STORAGE_REPLACED, note);
     } else if (*a->note && a->note_reason == REASON_STORAGE_REPLACED) {
-        a->note[0] = '\0';
-        agent_say(a, TASK_RUNNING, REASON_NONE, "");
+        reconcile_note(a->daemon->task->reconcile, a->task_id, REASON_NONE, "");
     }
     if (a->sequence != before)
         task->sequence = a->sequence;

@@ -37,7 +37,7 @@ enum reachability netsync_reachability(const struct netsync *n, const struct nod
 }
 
 /* No container runs here, so no asker is under an egress rule. */
-const struct agent *reconcile_agents(const struct reconcile *r)
+const struct agent_view *reconcile_agents(const struct reconcile *r)
 {
     (void)r;
     abort();

@@ -3,7 +3,7 @@
 #include "node/network/dns/resolvers.h"
 
 #include "base/cleanup.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 
 #include <arpa/inet.h>
 #include <net/if.h>
@@ -58,10 +58,10 @@ static void a_service_says_who(void **state)
     char *servers[] = {S("10.9.0.1"), S("169.254.1.1"), S("10.9.0.2")};
     struct task_address here[] = {{1, S("10.192.0.5"), NULL}, {2, S("10.192.16.5"), NULL}};
     struct task_address other[] = {{1, S("10.192.0.6"), NULL}};
-    struct agent plain = {.task = {.addresses = other, .addresses_n = 1}};
-    struct agent asking = {.next = &plain,
-                           .task = {.addresses = here, .addresses_n = 2},
-                           .spec = {.options = {.dns = servers, .dns_n = 3}}};
+    struct agent_view plain = {.task = {.addresses = other, .addresses_n = 1}};
+    struct agent_view asking = {.next = &plain,
+                                .task = {.addresses = here, .addresses_n = 2},
+                                .spec = {.options = {.dns = servers, .dns_n = 3}}};
     struct sockaddr_storage out[3];
     struct in_addr asker;
     inet_pton(AF_INET, "10.192.16.5", &asker);

@@ -5,7 +5,7 @@
  */
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_private.h"
 #include "node/task/agent/task_drain.h"
 #include "node/task/container_poll.h"
 #include "node/task/daemon_state_for_tasks.h"
@@ -16,6 +16,7 @@
 #include "node/task/reconcile.h"
 #include "node/task/report.h"
 
+#include "base/base.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/reason.h"
@@ -44,6 +45,7 @@ enum job {
     REMOVE,
     LIMITS,
     FILES,
+    OTHER,
 };
 
 static int64_t boot_ms;
@@ -82,8 +84,8 @@ void clock_format(int64_t at_ms, char *out, size_t size)
 
 static void begin(struct agent *a, enum job which)
 {
-    assert_false(a->busy);
-    a->busy = true;
+    assert_false(a->view.busy);
+    a->view.busy = true;
     job = which;
 }
 void agent_run_fetch(struct agent *a)
@@ -93,7 +95,7 @@ void agent_run_fetch(struct agent *a)
 }
 void agent_cancel_fetch(struct agent *a)
 {
-    fetch_cancelled |= a->busy && job == FETCH;
+    fetch_cancelled |= a->view.busy && job == FETCH;
 }
 void agent_run_create(struct agent *a)
 {
@@ -166,13 +168,68 @@ void propose_change(struct propose *p, enum change_kind kind, const void *body,
 static bool has_requests; /* while it drains */
 static bool draining;
 
+/* The job of a gate. */
+static job_done_cb other_done;
+static void *other_arg;
+void agent_run_job(struct agent *a, enum job_pool pool, job_work_cb work, job_done_cb done,
+                   void *arg)
+{
+    (void)pool;
+    begin(a, OTHER);
+    work(arg);
+    other_done = done;
+    other_arg = arg;
+}
+
+static bool walked[AGENT_GONE + 1][AGENT_GONE + 1];
+void agent_phase_enter(struct agent *a, enum agent_phase phase)
+{
+    if (phase != a->view.phase && !agent_phase_has_edge(a->view.phase, phase))
+        fail_msg("the table lacks the edge from phase %d to %d", a->view.phase, phase);
+    walked[a->view.phase][phase] |= phase != a->view.phase;
+    a->view.phase = phase;
+}
+
+/* A gate that answers what the test has put into its state. */
+struct puppet {
+    struct ruling at[STAGE_REMOVE + 1];
+    struct ruling news;
+    bool is_working;
+};
+
+static struct ruling ask_puppet(const struct agent_view *a, const void *state,
+                                enum gate_stage stage)
+{
+    (void)a;
+    return ((const struct puppet *)state)->at[stage];
+}
+
+static struct ruling get_news(const struct agent_view *a, void *state)
+{
+    (void)a;
+    return ((const struct puppet *)state)->news;
+}
+
+static bool puppet_is_working(const void *state)
+{
+    return ((const struct puppet *)state)->is_working;
+}
+
+static const struct gate puppet_gate = {
+    .state_bytes = sizeof(struct puppet),
+    .ask = ask_puppet,
+    .is_working = puppet_is_working,
+    .on[ON_NOTIFY] = get_news,
+};
+
 /* These tasks have no anonymous or replicated volumes and no quota, and nothing is being restored.
  */
 const struct gate *const *gates_list(void)
 {
     static const struct gate *const gates[] = {
-        &docker_run_gate, &stopped_gate, &turn_gate, &init_gate, &sleep_gate, &partner_gate,
-        &depends_gate,    &lease_gate,   &hold_gate, &once_gate, NULL};
+        &docker_run_gate, &stopped_gate, &turn_gate,  &init_gate, &sleep_gate,
+        &partner_gate,    &depends_gate, &lease_gate, &hold_gate, &sidecar_gate,
+        &once_gate,       &puppet_gate,  NULL};
     return gates;
 }
 
@@ -184,21 +241,16 @@ bool container_has_stop_note(const struct runtime *rt, const char *id, int64_t r
     return false;
 }
 
-bool quota_holds_limits(struct agent *a)
+bool quota_holds_limits(const struct agent_view *a)
 {
     (void)a;
     return false;
 }
 
-void quota_name_memory_limit(const struct agent *a, char *out, size_t size)
+void quota_name_memory_limit(const struct agent_view *a, char *out, size_t size)
 {
     (void)a;
     snprintf(out, size, "deploy.resources.limits.memory");
-}
-
-void slot_gate_reset(struct agent *a)
-{
-    (void)a;
 }
 
 void task_drain_begin(struct agent *a)
@@ -216,14 +268,14 @@ void task_drain_release(struct agent *a)
     (void)a;
     draining = has_requests = false;
 }
-void health_begin(struct agent *a)
+void health_begin(struct health *h)
 {
-    (void)a;
+    (void)h;
     health_begun++;
 }
-void health_step(struct agent *a)
+void health_step(struct health *h)
 {
-    (void)a;
+    (void)h;
 }
 int64_t netsync_request(struct netsync *n)
 {
@@ -240,13 +292,13 @@ void reconcile_arm(struct reconcile *r)
     (void)r;
 }
 static int woken;
-static const struct agent *agents; /* of this node */
+static const struct agent_view *agents; /* of this node */
 void reconcile_wake(struct reconcile *r)
 {
     (void)r;
     woken++;
 }
-const struct agent *reconcile_agents(const struct reconcile *r)
+const struct agent_view *reconcile_agents(const struct reconcile *r)
 {
     (void)r;
     return agents;
@@ -298,14 +350,14 @@ static struct play *play_new(struct spec spec)
     p->task.addresses_n = 1;
     p->task.addresses[0].address = str_copy("10.192.16.5");
     p->spec = spec;
-    p->agent = agent_new(&p->daemon, &p->task, &p->spec);
+    p->agent = agent_new(&p->daemon, cluster_owner_of(&p->spec), NULL, &p->task, &p->spec);
     p->agent->known = true;
     return p;
 }
 
 static void play_end(struct play *p)
 {
-    p->agent->busy = false;
+    p->agent->view.busy = false;
     agent_free(p->agent);
     free(p->task.addresses[0].address);
     free(p->task.addresses);
@@ -326,8 +378,8 @@ static void ends(struct play *p, enum job which, int code)
     struct agent *a = p->agent;
     struct err err = error_of(code);
     assert_int_equal(job, which);
-    assert_true(a->busy);
-    a->busy = false;
+    assert_true(a->view.busy);
+    a->view.busy = false;
     job = NO_JOB;
     switch (which) {
     case FETCH:
@@ -354,6 +406,9 @@ static void ends(struct play *p, enum job which, int code)
     case FILES:
         agent_on_filed(p->agent, &err);
         break;
+    case OTHER:
+        other_done(other_arg);
+        break;
     case LOOK:
     case NO_JOB:
         fail();
@@ -364,12 +419,12 @@ static void ends(struct play *p, enum job which, int code)
 static void looked(struct play *p, enum container_status status, int exit_code)
 {
     struct container_state state = {.status = status,
-                                    .run = p->agent->run,
+                                    .run = p->agent->view.run,
                                     .exit_code = exit_code,
                                     .rebooted = status == CONTAINER_SHIM_LOST && exit_code};
     struct err err = {0};
     assert_int_equal(job, LOOK);
-    p->agent->busy = false;
+    p->agent->view.busy = false;
     job = NO_JOB;
     agent_on_looked(p->agent, &err, &state);
     agent_step(p->agent);
@@ -377,7 +432,7 @@ static void looked(struct play *p, enum container_status status, int exit_code)
 
 static void network(struct play *p, bool connected)
 {
-    assert_int_equal(p->agent->phase, AGENT_NETWORK);
+    assert_int_equal(p->agent->view.phase, AGENT_NETWORK);
     agent_on_network(p->agent, generation, connected);
 }
 
@@ -388,9 +443,15 @@ static void pass_ms(struct play *p, int64_t ms)
     agent_step(p->agent);
 }
 
+static void lease_ticks(struct play *p)
+{
+    if (lease_gate_on_lease(&p->agent->view))
+        agent_step(p->agent);
+}
+
 static void desire_end(struct play *p)
 {
-    struct task task = p->agent->task;
+    struct task task = p->agent->view.task;
     struct task copy;
     record_copy(&task_type, &task, &copy);
     copy.desired = DESIRED_END;
@@ -408,15 +469,15 @@ static void run_it(struct play *p)
     network(p, true);
     ends(p, START, 0);
     looked(p, CONTAINER_RUNNING, 0);
-    assert_int_equal(p->agent->phase, AGENT_RUN);
+    assert_int_equal(p->agent->view.phase, AGENT_RUN);
 }
 
 static void is_gone(struct play *p)
 {
     ends(p, REMOVE, 0);
-    assert_int_equal(p->agent->phase, AGENT_GONE);
+    assert_int_equal(p->agent->view.phase, AGENT_GONE);
     assert_int_equal(job, NO_JOB);
-    assert_false(p->agent->has_netns);
+    assert_false(p->agent->view.has_netns);
 }
 
 /* --- the way up ------------------------------------------------------------------------------- */
@@ -432,7 +493,7 @@ static void a_task_runs(void **state)
     ends(p, CREATE, 0);
     assert_int_equal(job, NO_JOB); /* the network first */
     agent_on_network(p->agent, generation - 1, true);
-    assert_int_equal(p->agent->phase, AGENT_NETWORK); /* that one did not have it yet */
+    assert_int_equal(p->agent->view.phase, AGENT_NETWORK); /* that one did not have it yet */
     network(p, true);
     assert_int_equal(said.state, TASK_STARTING);
     assert_int_equal(said.run, 1);
@@ -481,8 +542,8 @@ static void without_networks_it_does_not_wait_for_one(void **state)
 {
     (void)state;
     struct play *p = play_new((struct spec){0});
-    free(p->agent->task.addresses[0].address);
-    p->agent->task.addresses_n = 0;
+    free(p->agent->view.task.addresses[0].address);
+    p->agent->view.task.addresses_n = 0;
     agent_step(p->agent);
     ends(p, FETCH, 0);
     ends(p, CREATE, 0);
@@ -499,7 +560,7 @@ static void what_fails_before_the_start_is_tried_again_later_and_later(void **st
     agent_step(p->agent);
     for (int i = 0; i < 8; i++) {
         ends(p, FETCH, ERR_UNAVAILABLE);
-        assert_int_equal(p->agent->phase, AGENT_RETRY);
+        assert_int_equal(p->agent->view.phase, AGENT_RETRY);
         assert_int_equal(said.state, TASK_WAITING);
         assert_string_equal(said_message, "no luck");
         pass_ms(p, delay - 1);
@@ -509,19 +570,19 @@ static void what_fails_before_the_start_is_tried_again_later_and_later(void **st
     }
     ends(p, FETCH, 0);
     ends(p, CREATE, ERR_IO);
-    assert_int_equal(p->agent->phase, AGENT_RETRY);
+    assert_int_equal(p->agent->view.phase, AGENT_RETRY);
     pass_ms(p, 30000);
     ends(p, FETCH, 0);
     ends(p, CREATE, 0);
     network(p, false);
-    assert_int_equal(p->agent->phase, AGENT_RETRY);
+    assert_int_equal(p->agent->view.phase, AGENT_RETRY);
     assert_string_equal(said_message, "network: no route");
     pass_ms(p, 30000);
     ends(p, FETCH, 0);
     ends(p, CREATE, 0);
     network(p, true);
     ends(p, START, ERR_NOTFOUND); /* its image was removed under it: from the top */
-    assert_int_equal(p->agent->phase, AGENT_RETRY);
+    assert_int_equal(p->agent->view.phase, AGENT_RETRY);
     pass_ms(p, 30000);
     ends(p, FETCH, 0);
     play_end(p);
@@ -571,10 +632,10 @@ static void a_start_that_fails_counts_as_an_attempt(void **state)
     exits(p, 1);
     pass_ms(p, 100);
     ends(p, START, ERR_FAILED);
-    assert_int_equal(p->agent->phase, AGENT_DELAY);
+    assert_int_equal(p->agent->view.phase, AGENT_DELAY);
     pass_ms(p, 250);
     ends(p, START, ERR_FAILED);
-    assert_int_equal(p->agent->phase, AGENT_DONE);
+    assert_int_equal(p->agent->view.phase, AGENT_DONE);
     assert_int_equal(said.state, TASK_FAILED);
     assert_int_equal(said.exit_code, 127);
     play_end(p);
@@ -585,7 +646,7 @@ static void end_of_run(struct spec spec, int code, enum agent_phase phase, enum 
     struct play *p = play_new(spec);
     run_it(p);
     exits(p, code);
-    assert_int_equal(p->agent->phase, phase);
+    assert_int_equal(p->agent->view.phase, phase);
     assert_int_equal(said.state, told);
     play_end(p);
 }
@@ -626,7 +687,7 @@ static void a_lost_shim_and_a_reboot_begin_with_the_files(void **state)
     agent_look(p->agent);
     looked(p, CONTAINER_SHIM_LOST, 0);
     assert_int_equal(said.exit_code, 137);
-    assert_int_equal(p->agent->phase, AGENT_DELAY);
+    assert_int_equal(p->agent->view.phase, AGENT_DELAY);
     pass_ms(p, 1000);
     ends(p, CREATE, 0); /* its namespace may be gone too */
     network(p, true);
@@ -660,7 +721,7 @@ static void a_running_task_drains_before_it_is_asked(void **state)
     run_it(p);
     in_service = has_requests = true;
     desire_end(p);
-    assert_int_equal(p->agent->phase, AGENT_DRAIN);
+    assert_int_equal(p->agent->view.phase, AGENT_DRAIN);
     pass_ms(p, 3001); /* the time starts when the nodes have stopped sending */
     assert_int_not_equal(job, SIGNAL);
     has_requests = false;
@@ -680,7 +741,7 @@ static void without_a_drain_time_a_task_is_stopped_when_its_requests_are_done(vo
     run_it(p);
     in_service = has_requests = true;
     desire_end(p);
-    assert_int_equal(p->agent->phase, AGENT_DRAIN);
+    assert_int_equal(p->agent->view.phase, AGENT_DRAIN);
     assert_int_equal(job, NO_JOB);
     has_requests = false;
     pass_ms(p, 1);
@@ -705,7 +766,7 @@ static void nobody_takes_over_from_a_service_that_stops(void **state)
 static void desire(struct play *p, enum task_desired desired, int64_t revision)
 {
     struct task copy;
-    record_copy(&task_type, &p->agent->task, &copy);
+    record_copy(&task_type, &p->agent->view.task, &copy);
     copy.desired = desired;
     copy.revision = revision;
     agent_set_task(p->agent, &copy);
@@ -777,7 +838,7 @@ static void other_limits_reach_the_container_that_runs(void **state)
     next_spec = (struct spec){.limits.cpu_milli = 700};
     run_it(p);
     desire(p, DESIRED_RUN, 2);
-    assert_int_equal(p->agent->spec.limits.cpu_milli, 700);
+    assert_int_equal(p->agent->view.spec.limits.cpu_milli, 700);
     ends(p, LIMITS, ERR_UNSUPPORTED);
     assert_non_null(strstr(said_message, "cannot apply its new limits: no luck"));
     desire(p, DESIRED_RUN, 3);
@@ -836,21 +897,21 @@ static void an_unhealthy_run_is_begun_anew(void **state)
     run_it(p);
     agent_on_run_failed(p->agent, REASON_UNHEALTHY, "unhealthy, it says no");
     agent_step(p->agent);
-    assert_int_equal(p->agent->phase, AGENT_STOP);
+    assert_int_equal(p->agent->view.phase, AGENT_STOP);
     assert_int_equal(said.state, TASK_RUNNING);
     ends(p, SIGNAL, 0);
     looked(p, CONTAINER_RUNNING, 0);
     pass_ms(p, 5000);
     ends(p, KILL, 0);
     looked(p, CONTAINER_EXITED, 0);
-    assert_int_equal(p->agent->phase, AGENT_DELAY);
+    assert_int_equal(p->agent->view.phase, AGENT_DELAY);
     assert_int_equal(said.state, TASK_WAITING);
     assert_string_equal(said_message, "unhealthy, it says no");
     assert_int_equal(said.attempts, 1);
     pass_ms(p, 100);
     ends(p, START, 0);
     assert_int_equal(said.run, 2);
-    assert_int_equal(p->agent->stop.verdict, GATE_GO);
+    assert_int_equal(p->agent->view.stop.verdict, GATE_GO);
     play_end(p);
 }
 
@@ -863,7 +924,7 @@ static void unhealthy_for_good(void **state)
     agent_step(p->agent);
     ends(p, SIGNAL, 0);
     looked(p, CONTAINER_EXITED, 0);
-    assert_int_equal(p->agent->phase, AGENT_DONE);
+    assert_int_equal(p->agent->view.phase, AGENT_DONE);
     assert_int_equal(said.state, TASK_FAILED); /* though it ended well */
     play_end(p);
 }
@@ -878,7 +939,7 @@ static void a_task_may_end_while_its_run_does(void **state)
     ends(p, SIGNAL, 0);
     looked(p, CONTAINER_RUNNING, 0);
     desire_end(p);
-    assert_int_equal(p->agent->phase, AGENT_STOP); /* with the grace it has left */
+    assert_int_equal(p->agent->view.phase, AGENT_STOP); /* with the grace it has left */
     pass_ms(p, 5000);
     ends(p, KILL, 0);
     looked(p, CONTAINER_EXITED, 137);
@@ -890,10 +951,10 @@ static void a_task_may_end_while_its_run_does(void **state)
 static void row_catches_up(struct play *p)
 {
     cleanup_of(task) struct task copy = {0};
-    record_copy(&task_type, &p->agent->task, &copy);
+    record_copy(&task_type, &p->agent->view.task, &copy);
     copy.state = said.state;
     free(copy.reason);
-    copy.reason = str_copy(reason_name(p->agent->reason));
+    copy.reason = str_copy(reason_name(p->agent->view.reason));
     agent_set_task(p->agent, &copy);
     agent_step(p->agent);
 }
@@ -906,11 +967,11 @@ static struct play *play_end_of_wait(enum service_mode mode, bool row_shows_wait
     ends(p, FETCH, 0);
     ends(p, CREATE, 0);
     network(p, true);
-    assert_int_equal(p->agent->reason, REASON_WAITING_FOR_LEASE);
+    assert_int_equal(p->agent->view.reason, REASON_WAITING_FOR_LEASE);
     if (row_shows_wait)
         row_catches_up(p);
     lease_from = boot_ms;
-    lease_gate_on_lease(p->agent);
+    lease_ticks(p);
     return p;
 }
 
@@ -944,33 +1005,33 @@ static void a_single_one_runs_on_a_lease_only(void **state)
     ends(p, FETCH, 0);
     ends(p, CREATE, 0);
     network(p, true);
-    assert_int_equal(p->agent->phase, AGENT_START);
+    assert_int_equal(p->agent->view.phase, AGENT_START);
     assert_int_equal(job, NO_JOB);
     assert_string_equal(said_message, "waits for its lease: a leader must confirm it");
     lease_from = boot_ms - 5000; /* it would soon be over */
-    lease_gate_on_lease(p->agent);
+    lease_ticks(p);
     assert_int_equal(job, NO_JOB);
     lease_from = boot_ms - 1000;
-    lease_gate_on_lease(p->agent);
-    assert_int_equal(p->agent->deadline_ms, boot_ms + 8000);
+    lease_ticks(p);
+    assert_int_equal(lease_gate_deadline_ms(&p->agent->view), boot_ms + 8000);
     ends(p, START, 0);
     looked(p, CONTAINER_RUNNING, 0);
     boot_ms += 2000;
     lease_from = boot_ms;
-    lease_gate_on_lease(p->agent); /* put off */
+    lease_ticks(p); /* put off */
     assert_int_equal(deadline_set, boot_ms + 9000);
     boot_ms += 5000;
-    lease_gate_on_lease(p->agent);
-    assert_int_equal(p->agent->phase, AGENT_RUN);
+    lease_ticks(p);
+    assert_int_equal(p->agent->view.phase, AGENT_RUN);
     boot_ms += 1000; /* a third is left: for its end */
-    lease_gate_on_lease(p->agent);
-    assert_int_equal(p->agent->phase, AGENT_STOP);
+    lease_ticks(p);
+    assert_int_equal(p->agent->view.phase, AGENT_STOP);
     ends(p, SIGNAL, 0);
     looked(p, CONTAINER_EXITED, 0);
-    assert_int_equal(p->agent->phase, AGENT_DELAY);
+    assert_int_equal(p->agent->view.phase, AGENT_DELAY);
     assert_string_equal(said_message, "its lease expired: no leader renewed it");
     pass_ms(p, 100);
-    assert_int_equal(p->agent->phase, AGENT_START); /* and waits for another */
+    assert_int_equal(p->agent->view.phase, AGENT_START); /* and waits for another */
     assert_int_equal(job, NO_JOB);
     play_end(p);
 }
@@ -1032,7 +1093,7 @@ static void the_end_may_come_in_any_phase(void **state)
     desire_end(p); /* NETWORK */
     is_gone(p);
     agent_on_network(p->agent, generation, true); /* comes late */
-    assert_int_equal(p->agent->phase, AGENT_GONE);
+    assert_int_equal(p->agent->view.phase, AGENT_GONE);
     play_end(p);
 
     p = play_new((struct spec){0});
@@ -1081,8 +1142,8 @@ static struct play *adopted(struct spec spec, enum task_state told, int64_t run,
                             struct container_state found)
 {
     struct play *p = play_new(spec);
-    p->agent->state = told;
-    p->agent->run = run;
+    p->agent->view.state = told;
+    p->agent->view.run = run;
     agent_adopt(p->agent, &found);
     agent_step(p->agent);
     return p;
@@ -1095,10 +1156,10 @@ static void what_runs_is_adopted(void **state)
                              (struct container_state){.status = CONTAINER_RUNNING, .run = 4});
     assert_int_equal(said.state, TASK_RUNNING);
     assert_int_equal(said.run, 4);
-    assert_true(p->agent->has_netns);
+    assert_true(p->agent->view.has_netns);
     assert_int_equal(health_begun, 1);
     looked(p, CONTAINER_RUNNING, 0);
-    assert_int_equal(p->agent->phase, AGENT_RUN);
+    assert_int_equal(p->agent->view.phase, AGENT_RUN);
     play_end(p);
 }
 
@@ -1110,13 +1171,13 @@ static void a_stop_under_way_goes_on(void **state)
         .status = CONTAINER_RUNNING, .run = 1, .stop_due_ms = 1000000 + 3000};
     for (int anew = 0; anew < 2; anew++) {
         struct play *p = play_new((struct spec){.stop_grace_ms = 20000});
-        p->agent->state = TASK_RUNNING;
-        p->agent->task.desired = anew ? DESIRED_RUN : DESIRED_END;
+        p->agent->view.state = TASK_RUNNING;
+        p->agent->view.task.desired = anew ? DESIRED_RUN : DESIRED_END;
         agent_adopt(p->agent, &found);
         agent_step(p->agent);
         looked(p, CONTAINER_RUNNING, 0);
-        assert_int_equal(p->agent->phase, AGENT_STOP);
-        assert_int_equal(p->agent->ending, !anew);
+        assert_int_equal(p->agent->view.phase, AGENT_STOP);
+        assert_int_equal(p->agent->view.ending, !anew);
         pass_ms(p, 2999);
         assert_int_not_equal(job, KILL);
         if (job == LOOK)
@@ -1125,7 +1186,7 @@ static void a_stop_under_way_goes_on(void **state)
         ends(p, KILL, 0);
         looked(p, CONTAINER_EXITED, 137);
         if (anew)
-            assert_int_equal(p->agent->phase, AGENT_DELAY);
+            assert_int_equal(p->agent->view.phase, AGENT_DELAY);
         else
             is_gone(p);
         play_end(p);
@@ -1137,9 +1198,9 @@ static void a_reboot_is_no_failure(void **state)
     (void)state;
     struct spec spec = {.restart = {.condition = RESTART_ON_FAILURE, .max_attempts = 2}};
     struct play *p = play_new(spec);
-    p->agent->state = TASK_RUNNING;
-    p->agent->run = 40;
-    p->agent->task.attempts = 7;
+    p->agent->view.state = TASK_RUNNING;
+    p->agent->view.run = 40;
+    p->agent->view.task.attempts = 7;
     agent_adopt(p->agent, &(struct container_state){
                               .status = CONTAINER_SHIM_LOST, .run = 40, .rebooted = true});
     agent_step(p->agent);
@@ -1199,7 +1260,7 @@ static void what_was_over_stays_over(void **state)
     struct play *p = adopted((struct spec){0}, TASK_FAILED, 1,
                              (struct container_state){.status = CONTAINER_EXITED, .run = 1});
     assert_int_equal(job, NO_JOB);
-    assert_int_equal(p->agent->phase, AGENT_DONE);
+    assert_int_equal(p->agent->view.phase, AGENT_DONE);
     desire_end(p);
     is_gone(p);
     play_end(p);
@@ -1211,11 +1272,11 @@ static void an_adopted_one_has_the_lease_its_shim_knows(void **state)
     struct play *p = adopted((struct spec){.single = true}, TASK_RUNNING, 1,
                              (struct container_state){.status = CONTAINER_RUNNING, .run = 1});
     looked(p, CONTAINER_RUNNING, 0);
-    lease_gate_on_lease(p->agent); /* nothing was confirmed yet: that is no reason to end it */
-    assert_int_equal(p->agent->phase, AGENT_RUN);
+    lease_ticks(p); /* nothing was confirmed yet: that is no reason to end it */
+    assert_int_equal(p->agent->view.phase, AGENT_RUN);
     assert_int_equal(deadline_set, 0);
     lease_from = boot_ms;
-    lease_gate_on_lease(p->agent);
+    lease_ticks(p);
     assert_int_equal(deadline_set, boot_ms + LEASE_DEFAULT_MS);
     play_end(p);
 }
@@ -1231,7 +1292,7 @@ static void a_lease_is_renewed_during_a_boot(void **state)
     network(p, true);
     boot_ms += 2000;
     lease_from = boot_ms;
-    lease_gate_on_lease(p->agent);
+    lease_ticks(p);
     assert_int_equal(deadline_set, boot_ms + LEASE_DEFAULT_MS);
     ends(p, START, 0);
     looked(p, CONTAINER_RUNNING, 0);
@@ -1243,16 +1304,16 @@ static void many_runs_before_are_not_the_last_straw(void **state)
     (void)state;
     struct spec spec = {.restart = {.max_attempts = 3, .delay_ms = 100}};
     struct play *p = play_new(spec);
-    p->agent->state = TASK_RUNNING;
-    p->agent->task.attempts = 50;
+    p->agent->view.state = TASK_RUNNING;
+    p->agent->view.task.attempts = 50;
     agent_adopt(p->agent, &(struct container_state){.status = CONTAINER_RUNNING, .run = 50});
     agent_step(p->agent);
     looked(p, CONTAINER_EXITED, 1);
-    assert_int_equal(p->agent->phase, AGENT_DELAY);
+    assert_int_equal(p->agent->view.phase, AGENT_DELAY);
     pass_ms(p, 60000);
     ends(p, START, 0);
     looked(p, CONTAINER_EXITED, 1);
-    assert_int_equal(p->agent->phase, AGENT_DONE);
+    assert_int_equal(p->agent->view.phase, AGENT_DONE);
     play_end(p);
 }
 
@@ -1262,7 +1323,7 @@ static void many_runs_before_are_not_the_last_straw(void **state)
 static void row_says(struct play *p, int64_t sequence, enum task_state told)
 {
     struct task copy;
-    record_copy(&task_type, &p->agent->task, &copy);
+    record_copy(&task_type, &p->agent->view.task, &copy);
     copy.sequence = sequence;
     copy.state = told;
     agent_set_task(p->agent, &copy);
@@ -1277,7 +1338,7 @@ static void a_restart_by_docker_is_not_lost_when_the_row_has_later_runs(void **s
     struct task row = p->task;
     row.run = 4;
     row.state = TASK_WAITING;
-    p->agent->spec.solo.run = 5;
+    p->agent->view.spec.solo.run = 5;
     agent_set_task(p->agent, &row);
     assert_int_equal(said.run, 4);
     agent_step(p->agent);
@@ -1353,16 +1414,16 @@ static void a_companion_waits_for_the_other(void **state)
     p->task.id = 8;
     p->task.network_task = 7;
     p->task.addresses_n = 0;
-    p->agent = agent_new(&p->daemon, &p->task, &p->spec);
+    p->agent = agent_new(&p->daemon, cluster_owner_of(&p->spec), NULL, &p->task, &p->spec);
     p->task.addresses_n = 1;
     p->agent->known = true;
-    assert_string_equal(p->agent->netns, "/run/x/netns/t7");
+    assert_string_equal(p->agent->view.netns, "/run/x/netns/t7");
     agent_step(p->agent);
     ends(p, FETCH, 0);
     assert_int_equal(job, NO_JOB); /* the other is not here yet */
     assert_string_equal(said_message, "waits for the task whose network it shares");
-    host->agent->next = p->agent;
-    agents = host->agent;
+    host->agent->view.next = &p->agent->view;
+    agents = &host->agent->view;
     agent_step(p->agent);
     assert_int_equal(job, NO_JOB); /* … or does not run */
     agent_step(host->agent);
@@ -1375,7 +1436,6 @@ static void a_companion_waits_for_the_other(void **state)
     ends(p, CREATE, 0);
     ends(p, START, 0);
     assert_int_equal(said.state, TASK_RUNNING);
-    p->agent->next = host->agent->next = NULL;
     play_end(p);
     play_end(host);
 }
@@ -1386,7 +1446,7 @@ static struct mount_spec data_mount = {.source = "app_data", .target = "/data"};
 
 static struct volume_hold *hold_data(struct play *p)
 {
-    agents = p->agent;
+    agents = &p->agent->view;
     struct volume_hold *hold =
         volume_hold_take(&p->daemon, (const char *[]){"app_data"}, 1, true, "the backup");
     agent_step(p->agent);
@@ -1450,13 +1510,168 @@ static void a_task_that_a_dead_daemon_held_starts_again(void **state)
 {
     (void)state;
     struct play *p = play_new((struct spec){.restart = {.condition = RESTART_NONE}});
-    p->agent->state = TASK_RUNNING;
-    p->agent->reason = REASON_HELD_FOR_BACKUP;
+    p->agent->view.state = TASK_RUNNING;
+    p->agent->view.reason = REASON_HELD_FOR_BACKUP;
     agent_adopt(p->agent, &(struct container_state){.status = CONTAINER_EXITED, .run = 1});
     agent_step(p->agent);
     looked(p, CONTAINER_EXITED, 0);
     run_it(p);
     play_end(p);
+}
+
+/* --- rulings and edges ------------------------------------------------------------------------ */
+
+static struct puppet *puppet_of(struct play *p)
+{
+    return gate_state(&p->agent->view, &puppet_gate);
+}
+
+static void rules(struct play *p, struct ruling ruling)
+{
+    puppet_of(p)->news = ruling;
+    agent_on_notified(p->agent, &puppet_gate);
+    agent_step(p->agent);
+}
+
+static void work_in_vain(void *err)
+{
+    *(struct err *)err = error_of(ERR_IO);
+}
+
+static struct ruling fail_with(const struct agent_view *view, void *state, void *err)
+{
+    assert_ptr_equal(state, gate_state(view, &puppet_gate));
+    return ruling_of_error(err);
+}
+
+static void a_gate_gets_the_result_of_its_job_and_may_fail_the_attempt(void **state)
+{
+    (void)state;
+    struct play *p = play_new((struct spec){0});
+    struct err err = {0};
+    rules(p, (struct ruling){.job = {POOL_GENERAL, work_in_vain, fail_with, &err}});
+    ends(p, OTHER, 0);
+    assert_int_equal(p->agent->view.phase, AGENT_RETRY);
+    assert_string_equal(said_message, "no luck");
+    assert_int_equal(said.attempts, 1);
+    play_end(p);
+}
+
+static void the_agent_is_busy_while_a_gate_works(void **state)
+{
+    (void)state;
+    struct play *p = play_new((struct spec){0});
+    puppet_of(p)->is_working = true;
+    rules(p, ruling_of(GATE_WAIT, REASON_WAITING_FOR_DATA, "copying"));
+    assert_int_equal(job, NO_JOB);
+    assert_string_equal(said_message, "copying");
+    puppet_of(p)->is_working = false;
+    rules(p, RULING_GO);
+    assert_int_equal(job, FETCH);
+    play_end(p);
+}
+
+/* Return a number below @n. The sequence is always the same. */
+static int draw(int n)
+{
+    static uint64_t x;
+    x = x * 6364136223846793005U + 1442695040888963407U;
+    return (int)((x >> 33) % (unsigned)n);
+}
+
+static struct container_state draw_container(void)
+{
+    static const enum container_status all[] = {CONTAINER_RUNNING, CONTAINER_RUNNING,
+                                                CONTAINER_EXITED, CONTAINER_SHIM_LOST,
+                                                CONTAINER_CREATED};
+    struct container_state found = {.status = all[draw(ARRAY_SIZE(all))], .run = 1};
+    found.exit_code = draw(2);
+    found.step = draw(4) == 0;
+    found.steps_done = draw(2);
+    found.stop_due_ms = draw(4) == 0 ? boot_ms + 1000 : 0;
+    return found;
+}
+
+static void end_job_somehow(struct play *p)
+{
+    static const int codes[] = {0, 0, 0, 0, ERR_FAILED, ERR_NOTFOUND};
+    const int code = codes[draw(ARRAY_SIZE(codes))];
+    if (job == LOOK) {
+        const struct container_state found = draw_container();
+        const struct err err = error_of(code);
+        p->agent->view.busy = false;
+        job = NO_JOB;
+        agent_on_looked(p->agent, &err, &found);
+    } else if (job != NO_JOB) {
+        ends(p, job, code);
+    } else {
+        agent_on_network(p->agent, generation, code == 0);
+    }
+}
+
+static void turn_gate_somehow(struct play *p)
+{
+    static const enum verdict stops[] = {GATE_RESTART, GATE_SUSPEND, GATE_KILL};
+    for (int stage = 0; stage <= STAGE_REMOVE; stage++) {
+        struct ruling *ruling = &puppet_of(p)->at[stage];
+        *ruling = RULING_GO;
+        if (draw(stage == STAGE_RUN || stage == STAGE_STOP ? 2 : 4) != 0)
+            continue;
+        ruling->verdict = stage == STAGE_RUN ? stops[draw(ARRAY_SIZE(stops))] : GATE_WAIT;
+        ruling->by_person = draw(4) == 0;
+    }
+}
+
+static void let_anything_happen(struct play *p)
+{
+    const int lot = draw(100);
+    const enum agent_phase phase = p->agent->view.phase;
+    if (lot < 55)
+        end_job_somehow(p);
+    else if (lot < 70)
+        turn_gate_somehow(p);
+    else if (lot < 72)
+        desire_end(p);
+    else if (lot < 75 && job == NO_JOB && phase <= AGENT_START)
+        rules(p, (struct ruling){.verdict = GATE_FAIL});
+    else if (lot < 78 && job == NO_JOB && phase == AGENT_START)
+        rules(p, (struct ruling){.verdict = GATE_RECREATE});
+    else if (lot < 82 && spec_is_standalone(&p->spec))
+        p->agent->view.spec.solo.run = draw(2) ? p->agent->view.run + 1 : 0;
+    else
+        pass_ms(p, draw(5000));
+}
+
+static void walk_at_random(void)
+{
+    struct spec spec = {.restart.condition = draw(3) ? RESTART_ANY : RESTART_NONE};
+    if (draw(3) == 0)
+        spec.solo = (struct solo_spec){.name = "box", .run = 1};
+    struct play *p = play_new(spec);
+    const struct container_state found = draw_container();
+    struct agent_owner owner = *p->agent->owner;
+    struct task row = p->task;
+    owner.creates_container = draw(8) == 0;
+    row.addresses_n = (size_t)draw(2);
+    row.state = draw(8) ? TASK_RUNNING : TASK_FAILED;
+    row.desired = draw(8) ? DESIRED_RUN : DESIRED_END;
+    agent_free(p->agent);
+    p->agent = agent_new(&p->daemon, &owner, NULL, &row, &spec);
+    agent_adopt(p->agent, draw(2) ? &found : NULL);
+    for (int i = 0; i < 80; i++)
+        let_anything_happen(p);
+    play_end(p);
+}
+
+static void random_events_take_every_edge_of_the_table_and_no_other(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 10000; i++)
+        walk_at_random();
+    for (enum agent_phase from = 0; from <= AGENT_GONE; from++)
+        for (enum agent_phase to = 0; to <= AGENT_GONE; to++)
+            if (agent_phase_has_edge(from, to) && !walked[from][to])
+                fail_msg("nothing takes the edge from phase %d to %d", from, to);
 }
 
 int main(void)
@@ -1467,6 +1682,9 @@ int main(void)
         cmocka_unit_test(a_task_that_a_dead_daemon_held_starts_again),
         cmocka_unit_test(a_companion_waits_for_the_other),
         cmocka_unit_test(a_task_runs),
+        cmocka_unit_test(a_gate_gets_the_result_of_its_job_and_may_fail_the_attempt),
+        cmocka_unit_test(the_agent_is_busy_while_a_gate_works),
+        cmocka_unit_test(random_events_take_every_edge_of_the_table_and_no_other),
         cmocka_unit_test(an_end_during_a_look_is_looked_at_again),
         cmocka_unit_test(a_task_keeps_the_reason_of_its_failure_until_it_runs_again),
         cmocka_unit_test(without_networks_it_does_not_wait_for_one),

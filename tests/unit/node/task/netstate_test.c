@@ -20,7 +20,7 @@ const struct netpath *netpaths_find(const struct netpaths *paths, uint32_t peer)
     return &ways[peer];
 }
 
-const struct agent *reconcile_agents(const struct reconcile *r)
+const struct agent_view *reconcile_agents(const struct reconcile *r)
 {
     (void)r;
     return NULL;

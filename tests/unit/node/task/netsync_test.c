@@ -4,7 +4,7 @@
 #include "tests/unit/store/world.h"
 
 #include "node/cluster/member/daemon_state_for_membership.h"
-#include "node/task/agent/agent.h"
+#include "node/task/agent/agent_view.h"
 #include "tests/unit/node/controllers.h"
 
 #include <uv.h>
@@ -24,9 +24,9 @@ static struct member_parts member_parts;
 static struct task_parts task_parts;
 static struct netsync *netsync;
 static int reads; /* of the state */
-static const struct agent *agents;
+static const struct agent_view *agents;
 
-const struct agent *reconcile_agents(const struct reconcile *r)
+const struct agent_view *reconcile_agents(const struct reconcile *r)
 {
     (void)r;
     return agents;
@@ -165,7 +165,7 @@ static void fail_to_connect(void)
 static void a_container_removed_during_the_job_is_no_network_error(void **state)
 {
     (void)state;
-    struct agent agent = {.id = "t1", .phase = AGENT_REMOVE, .has_netns = true};
+    struct agent_view agent = {.id = "t1", .phase = AGENT_REMOVE, .has_netns = true};
     agent.task.addresses_n = 1;
     fail_to_connect();
     assert_string_equal(netsync_error(netsync), "");
