@@ -3,6 +3,7 @@
 #include "stage.h"
 
 #include "base/fs/file.h"
+#include "node/cluster/member/disk_reserve.h"
 #include "runtime/container/container.h"
 #include "tests/sim/system/disk.h"
 
@@ -249,6 +250,7 @@ STAGED_RUN(disks_that_are_full_let_a_daemon_start_from_its_reserve)
     world->machines[N1].disk_full = true;
     machine_start(N1);
     pass_time(5000);
+    expect(size_of(DATA_DIR "/reserve") < RESERVE_BYTES - RESERVE_STEP_BYTES);
     succeeds(N1, "stop app.db");
     within(30, running("shop.db") == 0);
     expect(!lines(transcript(), " error raft: "));
