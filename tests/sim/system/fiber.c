@@ -200,6 +200,14 @@ static int64_t deadline_of(const struct timespec *t)
     return ms - (ms > EPOCH_MS / 2 ? EPOCH_MS + world->machines[me->machine].skew_ms : BOOTED_MS);
 }
 
+int pthread_mutex_timedlock(pthread_mutex_t *mutex, const struct timespec *t)
+{
+    int rv;
+    while ((rv = pthread_mutex_trylock(mutex)) == EBUSY && world->now_ms < deadline_of(t))
+        fiber_sleep(1);
+    return rv == EBUSY ? ETIMEDOUT : rv;
+}
+
 static int wait_on(pthread_cond_t *cond, pthread_mutex_t *mutex, int64_t deadline_ms)
 {
     pthread_mutex_unlock(mutex);
@@ -215,6 +223,13 @@ int pthread_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex)
 
 int pthread_cond_timedwait(pthread_cond_t *cond, pthread_mutex_t *mutex, const struct timespec *t)
 {
+    return wait_on(cond, mutex, deadline_of(t));
+}
+
+int pthread_cond_clockwait(pthread_cond_t *cond, pthread_mutex_t *mutex, clockid_t clock,
+                           const struct timespec *t)
+{
+    (void)clock;
     return wait_on(cond, mutex, deadline_of(t));
 }
 
