@@ -41,9 +41,9 @@ static void transport_close(struct raft_uv_transport *t, raft_uv_transport_close
 }
 
 /* Our own records, and the folder against them. */
-static int examine(struct consensus *c, const struct consensus_options *options, struct err *err)
+static int examine(struct consensus *c, const struct consensus_options *options,
+                   struct log_content *ret_content, struct err *err)
 {
-    struct log_content content = {0};
     int rv = progress_load(c->dir, &c->progress_saved, err);
     if (rv < 0)
         return rv;
@@ -61,15 +61,16 @@ static int examine(struct consensus *c, const struct consensus_options *options,
                        "the log in %s belongs to Raft server %llu, but this node is %lld", c->dir,
                        (unsigned long long)c->acknowledged.raft_id, (long long)c->config.id);
     if (!options->io && !c->hazards.unexamined_folder) {
-        rv = log_dir_prepare(c->dir, known ? &c->acknowledged : NULL, c->progress_saved, &content,
-                             err);
+        rv = log_dir_prepare(c->dir, known ? &c->acknowledged : NULL, c->progress_saved,
+                             ret_content, err);
         if (rv < 0)
             return rv;
     }
-    return promise_open(c, known, &content, err);
+    return promise_open(c, known, ret_content, err);
 }
 
-static int open_disk(struct consensus *c, const struct consensus_options *options, struct err *err)
+static int open_disk(struct consensus *c, const struct consensus_options *options,
+                     struct log_content *ret_content, struct err *err)
 {
     int rv = file_mkdirs(c->dir, 0700, err);
     if (rv == 0 && !options->io)
@@ -82,7 +83,7 @@ static int open_disk(struct consensus *c, const struct consensus_options *option
         return rv;
     rv = gate_open(c, err);
     if (rv == 0)
-        rv = examine(c, options, err);
+        rv = examine(c, options, ret_content, err);
     if (rv < 0) {
         if (rv == ERR_CORRUPT && c->config.ret_damaged)
             *c->config.ret_damaged = true;
@@ -137,7 +138,7 @@ static int init_raft(struct consensus *c, struct err *err)
     return 0;
 }
 
-static int bootstrap(struct consensus *c, struct err *err)
+static int bootstrap(struct consensus *c, const struct log_content *found, struct err *err)
 {
     struct raft_configuration configuration;
     raft_configuration_init(&configuration);
@@ -146,7 +147,11 @@ static int bootstrap(struct consensus *c, struct err *err)
         raft_configuration_close(&configuration);
         return err->code;
     }
-    int rv = raft_bootstrap(&c->raft, &configuration);
+    /* libraft stores the term and then the first entry, and refuses a second bootstrap after a
+     * crash between them. A recovery writes the same entry. */
+    const bool lacks_entry = found->term == 1 && found->last_index == 0;
+    int rv = lacks_entry ? raft_recover(&c->raft, &configuration)
+                         : raft_bootstrap(&c->raft, &configuration);
     raft_configuration_close(&configuration);
     if (rv == 0)
         promise_bootstrapped(c);
@@ -181,9 +186,11 @@ static int recover(struct consensus *c, struct err *err)
                    raft_strerror(rv), c->io.errmsg);
 }
 
-static int start_raft(struct consensus *c, struct err *err)
+static int start_raft(struct consensus *c, const struct log_content *found, struct err *err)
 {
-    int rv = c->config.bootstrap ? bootstrap(c, err) : c->config.recover ? recover(c, err) : 0;
+    int rv = c->config.bootstrap ? bootstrap(c, found, err)
+             : c->config.recover ? recover(c, err)
+                                 : 0;
     if (rv < 0)
         return rv;
     rv = raft_start(&c->raft);
@@ -233,7 +240,8 @@ int consensus_start_with(const struct consensus_config *config,
     c->slow = options->slow;
     raft_configuration_init(&c->put.configuration);
     fsm_init(c);
-    int rv = open_disk(c, options, err);
+    struct log_content found = {0};
+    int rv = open_disk(c, options, &found, err);
     if (rv == 0) {
         shim_install(c);
         rv = init_raft(c, err);
@@ -243,7 +251,7 @@ int consensus_start_with(const struct consensus_config *config,
         return rv;
     }
     consensus_open_handles(c);
-    rv = start_raft(c, err);
+    rv = start_raft(c, &found, err);
     if (rv < 0) {
         abandon(c);
         return rv;

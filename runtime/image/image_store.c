@@ -187,6 +187,15 @@ void image_store_collect(struct runtime *rt)
         image_store_end(rt);
 }
 
+void image_store_sweep_once(struct runtime *rt)
+{
+    struct index_content *content = index_content(rt->index);
+    if (pthread_mutex_trylock(&content->lock) != 0)
+        return;
+    content->swept = content->swept || image_sweep(rt, &(struct err){0}) == 0;
+    image_store_end(rt);
+}
+
 int image_store_fetch_begin(struct runtime *rt, const struct image_listener *listener,
                             struct err *err)
 {

@@ -91,6 +91,10 @@ void image_store_end(struct runtime *rt);
 /* As end after begin, if nobody holds the lock; who holds it does it. */
 void image_store_collect(struct runtime *rt);
 
+/* Delete what an earlier daemon left unfinished, as the first image_store_begin() would. Call this
+ * before telling a client which blobs it need not send. It does nothing while the lock is held. */
+void image_store_sweep_once(struct runtime *rt);
+
 /* Between these no blob is deleted that a fetch may have been told of. Without the lock. */
 int image_store_fetch_begin(struct runtime *rt, const struct image_listener *listener,
                             struct err *err);

@@ -252,6 +252,7 @@ static void work_offer(void *arg)
     struct work *w = arg;
     const struct files_request *r = w->request;
     struct files_offer_reply *reply = w->reply;
+    image_store_sweep_once(w->daemon->runtime);
     reply->listed = image_fileset_have(w->daemon->runtime, r->digest);
     reply->missing = mem_alloc(r->blobs_n, sizeof(*reply->missing));
     for (size_t i = 0; i < r->blobs_n; i++)

@@ -7,6 +7,7 @@
 #include "runtime/container/container.h"
 #include "tests/sim/system/disk.h"
 
+#include <glob.h>
 #include <signal.h>
 #include <sys/stat.h>
 
@@ -151,21 +152,63 @@ STAGED_RUN(disks_keep_an_acknowledged_backup_of_the_state)
     succeeds(N1, "cluster backup inspect state");
 }
 
-STAGED_RUN(disks_keep_the_project_files_of_an_acknowledged_deploy)
+/* Returns the command that deploys it as from a laptop. */
+static const char *write_site(void)
 {
     begin_with(1);
     const char *token = must_succeed(user_command_run(N1, "token create -q"));
     compose("site", "services: {web: {image: web, environment: {SERVICE: web},"
                     " volumes: ['./html:/html']}}");
     expect(file_mkdirs(machine_path(N1, "/root/site/html"), 0755, NULL) == 0);
+    return str_printf("-H 10.0.0.1 --token %s deploy -f site/compose.yaml", token);
+}
+
+STAGED_RUN(disks_keep_the_project_files_of_an_acknowledged_deploy)
+{
+    const char *deploy_site = write_site();
     for (int version = 1; version <= 2; version++) {
         const char *text = str_printf("version %d", version);
         put("/root/site/html/page", text);
-        succeeds(N1, "-H 10.0.0.1 --token %s deploy -f site/compose.yaml", token);
+        succeeds(N1, "%s", deploy_site);
         cut_all_power();
         within(60, serving("web") == 1);
         expect(has(VOLUMES "site_dir.html/page", text));
     }
+}
+
+/* Cut the power during @command, as soon as @n files match @pattern. */
+static void cut_at_files(const char *command, const char *pattern, size_t n)
+{
+    glob_t found = {0};
+    world->machines[N1].sync_ms = 20;
+    struct user_command *running = wherry_start(N1, "%s", command);
+    while (glob(machine_path(N1, pattern), 0, NULL, &found) != 0 || found.gl_pathc < n) {
+        expect(running->process);
+        pass_time(5);
+    }
+    cut_all_power();
+    expect(wherry_await(running)->status == 128 + SIGKILL);
+}
+
+STAGED_RUN(disks_with_half_an_upload_of_project_files_take_the_next_deploy)
+{
+    const char *deploy_site = write_site();
+    put("/root/site/html/page", "text");
+    cut_at_files(deploy_site, DATA_DIR "/images/blobs/sha256/*", 2);
+    succeeds(N1, "%s", deploy_site);
+    expect(has(VOLUMES "site_dir.html/page", "text"));
+}
+
+STAGED_RUN(disks_with_a_term_but_no_first_entry_finish_the_creation_of_the_cluster)
+{
+    nodes = 1;
+    disk_loses_all = true;
+    machine_start(N1);
+    pass_time(500);
+    cut_at_files("init --encrypt off", DATA_DIR "/raft/0*1", 1);
+    expect(lines(transcript(), "undoes the .*/raft/0+1-0+1$"));
+    within(10, wherry(N1, "token -q")->status == 0);
+    start_and_join(N2, N1);
 }
 
 /* On slow disks, the cuts fall between the syncs of a copy and of its exchange. */
