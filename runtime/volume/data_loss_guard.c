@@ -163,6 +163,10 @@ static int put_record(const struct runtime *rt, const struct storage_use *use,
         .mount_depth = found->mount_depth,
         .since_ms = same && old.since_ms ? old.since_ms : clock_wall_ms(),
         .boot_id = found->in_memory || use->temporary ? str_copy(rt->boot_id) : NULL};
+    if (same && occasion != ON_ACCEPT) {
+        record.backup_ms = old.backup_ms;
+        record.backup_modified_ms = old.backup_modified_ms;
+    }
     if (record_equal(&identity_record_type, &old, &record))
         return 0;
     return identity_record_save(rt, &record, err);
@@ -235,6 +239,33 @@ void storage_identity_set_moved(const struct runtime *rt, const struct storage_u
             log_warn("volume", "cannot record the move of %s: %s", use->key, err.msg);
     }
     pthread_mutex_unlock(&records_lock);
+}
+
+void storage_identity_note_backup(const struct runtime *rt, const char *key, int64_t backup_ms)
+{
+    cleanup_of(identity_record) struct identity_record record = {0};
+    cleanup_free char *path = storage_identity_path(rt, key);
+    const int64_t modified_ms = directory_modified_ms(path);
+    struct err err;
+    pthread_mutex_lock(&records_lock);
+    if (modified_ms > 0 && identity_record_load(rt, key, &record)) {
+        record.backup_ms = backup_ms;
+        record.backup_modified_ms = modified_ms;
+        if (identity_record_save(rt, &record, &err) < 0)
+            log_warn("volume", "cannot record the backup of %s: %s", key, err.msg);
+    }
+    pthread_mutex_unlock(&records_lock);
+}
+
+int64_t storage_identity_current_ms(const struct runtime *rt, const char *key)
+{
+    cleanup_of(identity_record) struct identity_record record = {0};
+    cleanup_free char *path = storage_identity_path(rt, key);
+    const int64_t modified_ms = directory_modified_ms(path);
+    identity_record_load(rt, key, &record);
+    return modified_ms >= record.backup_modified_ms && modified_ms < record.backup_ms
+               ? record.backup_ms
+               : modified_ms;
 }
 
 int storage_identity_accept(const struct runtime *rt, const char *key, struct err *err)

@@ -73,6 +73,14 @@ void storage_identity_expect(const struct runtime *rt, const char *key);
 void storage_identity_set_moved(const struct runtime *rt, const struct storage_use *use,
                                 const char *node);
 
+/* Record that the directory @key has just been saved in a backup with the time @backup_ms. This
+ * walks the whole directory. A failure is only logged. */
+void storage_identity_note_backup(const struct runtime *rt, const char *key, int64_t backup_ms);
+
+/* Return the last time at which the storage @key is known to have been current. That is its last
+ * change, or a later backup that was recorded, unless its files have gone back in time since. */
+int64_t storage_identity_current_ms(const struct runtime *rt, const char *key);
+
 /* Accept the current content of the storage @key as its data, even if it is empty or missing, so
  * that the check passes again. */
 int storage_identity_accept(const struct runtime *rt, const char *key, struct err *err);

@@ -24,8 +24,10 @@ struct identity_record {
     char *boot_id;          /* if set, a reboot is expected to lose the data */
     bool restoring;         /* a restore has begun and not ended */
     bool removed;           /* removed on purpose; the record stays until the cluster knows */
-    char *moved_to; /* the node that the data moved to; cleared when it is used here again */
-    char *moved_by; /* the ID of the cluster that moved the data */
+    char *moved_to;    /* the node that the data moved to; cleared when it is used here again */
+    char *moved_by;    /* the ID of the cluster that moved the data */
+    int64_t backup_ms; /* the time of a project directory's last backup, or 0 */
+    int64_t backup_modified_ms; /* its directory_modified_ms() at the end of that backup */
 } RECORD(identity_record);
 
 /* The directory of the records. The caller frees it. */

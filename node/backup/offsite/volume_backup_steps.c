@@ -245,6 +245,9 @@ int capture_upload(struct claim *claim, struct capture *c, struct err *err)
                                 &databases, err) < 0 ||
         save_snapshot(c, &databases, err) < 0 || (!c->copy && verify_source(c, err) < 0))
         return err->code;
+    /* The directory around a single file is not walked, since it may be a whole home directory. */
+    if (*str_or_empty(c->source.volume.folder) && !file_volume_is_in_place(&c->source.volume))
+        storage_identity_note_backup(claim->daemon->runtime, c->source.use.key, c->time_ms);
     if (!c->dump && saved_databases_lack_wal(&databases))
         c->job->end.run.live_database = str_copy(OFFSITE_WAL_FILE);
     saved_databases_report(&databases, &files, c->method == OFFSITE_LIVE, &c->job->end.run);

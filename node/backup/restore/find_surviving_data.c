@@ -28,6 +28,7 @@ struct survey {
     struct change_file_written *files;
     size_t files_n;
     struct change_data_found report;
+    bool only_directories; /* the restore goes back to a chosen time */
     size_t sent;
     struct err err;
 };
@@ -79,8 +80,10 @@ static void search_directory(struct survey *s, enum found_kind kind, const char 
     struct err ignored;
     if (storage_identity_check(s->rt, use, &ignored) == 0 &&
         !restore_work_is_partial(s->rt, name) && directory_has_data(path, -1))
-        LIST_ADD(s->report.found) = (struct found_data){
-            .kind = kind, .name = str_copy(name), .changed_ms = directory_modified_ms(path)};
+        LIST_ADD(s->report.found) =
+            (struct found_data){.kind = kind,
+                                .name = str_copy(name),
+                                .changed_ms = storage_identity_current_ms(s->rt, use->key)};
 }
 
 static bool is_of_interest(const struct survey *s, const char *name)
@@ -152,11 +155,13 @@ static void search_file(struct survey *s, const struct change_file_written *file
 static void work_search(void *arg)
 {
     struct survey *s = arg;
-    search_volumes(s);
-    search_copies(s);
+    if (!s->only_directories) {
+        search_volumes(s);
+        search_copies(s);
+    }
     for (size_t i = 0; i < s->volumes_n; i++)
         search_host_directory(s, &s->volumes[i]);
-    for (size_t i = 0; i < s->files_n; i++)
+    for (size_t i = 0; i < s->files_n && !s->only_directories; i++)
         search_file(s, &s->files[i]);
 }
 
@@ -214,6 +219,7 @@ bool cluster_survey_step(struct controller *c)
         return true;
     struct survey *s = survey_new(d->runtime, d->store);
     s->controller = c;
+    s->only_directories = !state.survey.wanted;
     for (size_t i = 0; i < state.survey.volumes_n; i++)
         if (*str_or_empty(state.survey.volumes[i].folder))
             list_volume(s, &state.survey.volumes[i]);

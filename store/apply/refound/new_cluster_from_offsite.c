@@ -2,6 +2,7 @@
 #include "store/apply/refound/new_cluster_from_offsite.h"
 
 #include "base/base.h"
+#include "store/apply/refound/surviving_data.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/offsite/restored_cluster.h"
 
@@ -66,7 +67,7 @@ void refounding_add_restore(struct refounding *r, const struct refound_backup *b
     row.created_ms = row.updated_ms = r->apply->now_ms;
     if (kind == OFFSITE_STATE)
         row.note = str_copy(r->notes.data);
-    if (kind == OFFSITE_STATE && r->survey.wanted)
+    if (kind == OFFSITE_STATE && surviving_data_is_sought(&r->survey, r->refound->cluster.level))
         record_copy(&disk_survey_type, &r->survey, &row.survey);
     apply_put(r->apply, TABLE_OFFSITE_RESTORE, &row);
 }

@@ -5,6 +5,7 @@
 #include "store/apply/refound/new_cluster_from_offsite.h"
 #include "store/apply/storage/apply_replication.h"
 #include "store/apply/storage/apply_storage_had_data.h"
+#include "store/level.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/offsite/restored_cluster.h"
 #include "store/replication/replication.h"
@@ -14,6 +15,7 @@
 
 enum {
     REPORTS_MAX = 10000,
+    DIRECTORY_STAYS_LEVEL = 12,
 };
 
 struct candidate {
@@ -26,6 +28,7 @@ struct choice {
     const struct candidate *best;
     bool is_expected;
     int64_t rank_ms;
+    bool needs_backup; /* only its place is used, and the backup is restored there */
 };
 
 struct decision {
@@ -38,7 +41,7 @@ struct decision {
     struct service *services;
     size_t services_n;
     struct name_list settled; /* the names about which the restore's notes are wrong now */
-    struct name_list used, undecided;
+    struct name_list used, undecided, in_place;
 };
 
 /* --- the rule --------------------------------------------------------------------------------- */
@@ -58,7 +61,7 @@ static bool beats_backup(const struct decision *d, const struct candidate *c, co
     if (!find_restore(d, c->data->kind, item, &row))
         return is_expected || c->data->changed_ms >= d->state_ms;
     const bool trusts_disk = is_expected && c->data->kind == FOUND_VOLUME;
-    return row.phase == RESTORE_HELD &&
+    return d->survey->wanted && row.phase == RESTORE_HELD &&
            (trusts_disk ? c->disk_ms : c->data->changed_ms) >= row.snapshot_ms;
 }
 
@@ -68,7 +71,7 @@ static void consider(const struct decision *d, struct choice *choice, const stru
     const int64_t rank_ms = MAX(c->data->changed_ms, is_expected ? d->state_ms : 0);
     if ((!choice->best || rank_ms + is_expected > choice->rank_ms) &&
         beats_backup(d, c, item, is_expected))
-        *choice = (struct choice){c, is_expected, rank_ms};
+        *choice = (struct choice){.best = c, .is_expected = is_expected, .rank_ms = rank_ms};
 }
 
 static void use(struct decision *d, const struct candidate *c, const char *item)
@@ -125,6 +128,12 @@ static void settle_volume(struct decision *d, struct volume *volume, const struc
         free(volume->folder);
         volume->folder = str_copy(former->folder);
     }
+    if (choice->needs_backup) {
+        apply_put(d->apply, TABLE_VOLUME, volume);
+        name_list_add(&d->settled, volume->name);
+        name_list_add(&d->in_place, volume->name);
+        return;
+    }
     if (choice->is_expected && volume->files_ms == 0)
         volume->files_ms = former->files_ms;
     apply_put(d->apply, TABLE_VOLUME, volume);
@@ -132,16 +141,24 @@ static void settle_volume(struct decision *d, struct volume *volume, const struc
     replication_resume(d->apply, volume->name, &ignored);
 }
 
+static bool awaits_backup(const struct decision *d, const struct volume *volume)
+{
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    return find_restore(d, FOUND_VOLUME, volume->name, &row) && row.phase == RESTORE_HELD;
+}
+
 static void decide_volume(struct decision *d, struct volume *volume, const struct volume *former)
 {
     const bool is_global = has_global_user(d, volume);
-    struct choice directory = {0}, copy = {0};
+    struct choice directory = {0}, copy = {0}, place = {.needs_backup = true};
     for (struct candidate *c = d->found; c && c < d->found + d->found_n; c++) {
         if (c->data->kind == FOUND_FILE || !str_equal(c->data->name, volume->name))
             continue;
         cleanup_free char *own = joined(volume->name, '@', c->node->name);
         cleanup_of(offsite_restore) struct offsite_restore row = {0};
         const bool is_home = str_equal(c->node->name, former->home_name);
+        if (is_home && c->data->kind == FOUND_DIRECTORY && *str_or_empty(former->folder))
+            place.best = c;
         if (c->data->kind == FOUND_COPY)
             consider(d, &copy, c, volume->name, volume_is_replicated(former));
         else if (is_home || !(is_global || find_restore(d, FOUND_VOLUME, own, &row)))
@@ -151,6 +168,9 @@ static void decide_volume(struct decision *d, struct volume *volume, const struc
     }
     if (copy.best || directory.best)
         settle_volume(d, volume, former, copy.best ? &copy : &directory);
+    else if (place.best && store_level(d->store) >= DIRECTORY_STAYS_LEVEL &&
+             awaits_backup(d, volume))
+        settle_volume(d, volume, former, &place);
 }
 
 static void decide_volumes(struct decision *d)
@@ -403,6 +423,8 @@ static void rewrite_notes(struct decision *d, struct offsite_restore *state)
     refounding_note_names(&r, &d->undecided,
                           "The nodes still have copies of these volumes, so tasks wait",
                           "Choose the newest copy with 'wherry volume promote VOLUME NODE'.");
+    refounding_note_names(&r, &d->in_place, "These project directories are restored in place",
+                          "Their present files become old data.");
     for (size_t i = 0; i < d->survey->notes_n; i++) {
         const struct names_note *note = &d->survey->notes[i];
         struct name_list left = {0};
@@ -445,10 +467,19 @@ void surviving_data_decide(struct apply *apply)
                           &(struct err){0});
 }
 
+bool surviving_data_is_sought(const struct disk_survey *survey, int64_t level)
+{
+    for (size_t i = 0; i < survey->volumes_n && level >= DIRECTORY_STAYS_LEVEL; i++)
+        if (*str_or_empty(survey->volumes[i].folder))
+            return true;
+    return survey->wanted;
+}
+
 bool surviving_data_ask(struct apply *apply)
 {
     cleanup_of(offsite_restore) struct offsite_restore state = {0};
-    if (restored_cluster_find(apply->store, &state) < 0 || !state.survey.wanted)
+    if (restored_cluster_find(apply->store, &state) < 0 ||
+        !surviving_data_is_sought(&state.survey, store_level(apply->store)))
         return false;
     state.survey.begun = true;
     apply_put(apply, TABLE_OFFSITE_RESTORE, &state);

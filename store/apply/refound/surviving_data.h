@@ -7,12 +7,21 @@
  * changed copy is chosen; the copy that the old state names counts as changed when that state was
  * saved. The chosen copy is used if it was changed after its backup began. A volume on the node
  * where the old state expects it is also used if any volume on that node was changed after that
- * backup began. Inside store/ only.
+ * backup began.
+ *
+ * A project directory that is still on its node stays in use even if the backup wins, which is then
+ * restored into it. As a volume, it would leave a stale original for the next deploy to send. A
+ * restore to a chosen time makes a survey only to find such directories. Inside store/ only.
  */
 #ifndef WHERRY_STORE_APPLY_REFOUND_SURVIVING_DATA_H
 #define WHERRY_STORE_APPLY_REFOUND_SURVIVING_DATA_H
 
 #include "store/apply/apply.h"
+
+struct disk_survey;
+
+/* Return true if a cluster of the feature level @level has to make @survey. */
+bool surviving_data_is_sought(const struct disk_survey *survey, int64_t level);
 
 /* Ask the nodes to report the data that they still have. Call this when a user starts the restored
  * cluster. Returns false if no reports are wanted. Otherwise the restores begin after the last node
