@@ -49,6 +49,7 @@
 #include "node/task/network/netsync.h"
 #include "node/task/reconcile.h"
 #include "node/task/standalone/standalone.h"
+#include "node/task/storage/file_conflicts.h"
 #include "node/task/storage/kept_files.h"
 #include "node/task/storage/storage_watcher.h"
 #include "node/task/storage/watch_file_servers.h"
@@ -80,6 +81,16 @@ static void on_mesh(struct daemon *d)
 static void start_mesh(struct daemon *d)
 {
     d->mesh = mesh_new(d, d->witness ? NULL : on_mesh);
+}
+
+static void on_merge_failed(struct daemon *d, struct err *err)
+{
+    file_conflicts_resolve(d, err);
+}
+
+static void start_imagecare(struct daemon *d)
+{
+    imagecare_start(d, on_merge_failed);
 }
 
 static void start_notify(struct daemon *d)
@@ -206,7 +217,7 @@ static const struct part {
     {STAGE_NODE, NO_WITNESS, .start = sites_start},
     {STAGE_NODE, NO_WITNESS, .start = pool_watch_start},
     {STAGE_NODE, NO_WITNESS, .start = start_network},
-    {STAGE_NODE, NO_WITNESS, .start = imagecare_start},
+    {STAGE_NODE, NO_WITNESS, .start = start_imagecare},
     {STAGE_NODE, NO_WITNESS, .start = hold_expiry_start},
     {STAGE_NODE, NO_WITNESS, .start = updater_start},
     {STAGE_NODE, NO_WITNESS, .start = autoscaler_start},

@@ -38,6 +38,11 @@ struct local_mounts_options {
 int local_mounts_prepare(struct cli *cli, struct compose_project *project,
                          const struct local_mounts_options *options, struct err *err);
 
+/* After the deploy of @project, wait until the files that a program had changed too are replaced.
+ * This covers the services with 'on-change: signal'. The new tasks of others wait themselves. */
+int local_mounts_await(struct cli *cli, const struct compose_project *project, int64_t timeout_ms,
+                       struct err *err);
+
 /* Like local_mounts_prepare(), but upload nothing and do not prompt. Adds a line for each mount to
  * @notes. The questions that the user would be asked are added to @notes as warnings. */
 int local_mounts_dry_run(struct cli *cli, struct compose_project *project,

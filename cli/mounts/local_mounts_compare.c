@@ -59,6 +59,18 @@ static void doubt(struct local_mounts *b, const struct source *s, const char *no
 
 /* --- volumes ---------------------------------------------------------------------------------- */
 
+/* True if @s was last deployed as a directory on its node, and a restore has made it a volume. */
+static bool was_directory(const struct local_mounts *b, const struct source *s)
+{
+    for (size_t i = 0; i < b->look.services_n && !local_mounts_is_folder(s); i++)
+        for (size_t k = 0; k < b->look.services[i].mounts_n; k++) {
+            const struct mount_spec *m = &b->look.services[i].mounts[k];
+            if (m->in_place && str_equal(m->source, s->volume))
+                return true;
+        }
+    return false;
+}
+
 static void take_answer(struct local_mounts *b, struct source *s, const char *node,
                         const struct files_compare_reply *reply)
 {
@@ -79,11 +91,21 @@ static void take_answer(struct local_mounts *b, struct source *s, const char *no
             "%s: changed both locally and on %s, whose version would be renamed to NAME.kept-N:\n",
             s->name, node);
     list_paths(b, &reply->conflicts);
+    if (reply->conflicts.count > 0)
+        buf_printf(&b->questions, "The services that can write to %s would restart.\n", s->name);
+    const bool is_doubtful = reply->written.count > 0 && was_directory(b, s);
+    if (is_doubtful) {
+        buf_printf(&b->questions,
+                   "%s may be outdated, because volume %s has replaced it; these files would be "
+                   "written on %s:\n",
+                   s->name, s->volume, node);
+        list_paths(b, &reply->written);
+    }
     if (reply->deleted.count > 0)
         buf_printf(&b->questions, "%s: deleted locally, and would be deleted on %s:\n", s->name,
                    node);
     list_paths(b, &reply->deleted);
-    if (reply->conflicts.count + reply->deleted.count > 0 && !b->options.yes)
+    if ((is_doubtful || reply->conflicts.count + reply->deleted.count > 0) && !b->options.yes)
         buf_puts(&b->questions, "Use --keep-data to leave the volume unchanged.\n");
 }
 

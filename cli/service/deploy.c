@@ -441,6 +441,8 @@ static int deploy(struct cli *cli, const struct deploy_options *o, struct compos
         for (size_t i = 0; i < reply.notes_n; i++)
             puts(reply.notes[i]);
         if (!o->detach)
+            rv = local_mounts_await(cli, project, o->timeout_ms ?: TIMEOUT_DEFAULT_MS, err);
+        if (!o->detach && rv == 0)
             rv = wait_deployed(cli, o, &request, &reply, plan.changes, err);
         /* Stored warnings replace those of the deploy before. */
         slot_advice_print(cli, &request, cli->is_stored ? NULL : &plan, o->detach);

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
+#include "base/reason.h"
 #include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/project_files_sync.h"
@@ -15,8 +16,9 @@ char *volume_files_folder(struct runtime *rt, const struct volume *volume)
                                          : volume_folder(rt, volume->name);
 }
 
-int volume_files_update(struct runtime *rt, const struct volume *volume, image_progress_cb progress,
-                        void *arg, struct err *err)
+int volume_files_update(struct runtime *rt, const struct volume *volume,
+                        enum volume_files_mode mode, image_progress_cb progress, void *arg,
+                        struct err *err)
 {
     if (!*str_or_empty(volume->files))
         return 0;
@@ -32,6 +34,8 @@ int volume_files_update(struct runtime *rt, const struct volume *volume, image_p
                                     .restored_ms = volume->files_restored_ms,
                                     .lacks_set = volume_lacks_deploy(volume),
                                     .marks = true,
+                                    .has_writers = mode != VOLUME_FILES_WITHOUT_WRITERS,
+                                    .is_optional = mode == VOLUME_FILES_IF_POSSIBLE,
                                     .users_folder = *str_or_empty(volume->folder),
                                     .progress = progress,
                                     .arg = arg};
@@ -39,7 +43,9 @@ int volume_files_update(struct runtime *rt, const struct volume *volume, image_p
     cleanup_free char *key = storage_key_of_volume(volume);
     if (key && storage_identity_check(rt, &(struct storage_use){.key = key}, err) < 0)
         return err->code;
-    if (mount_probe(folder, err) < 0 || (file_exists(folder) && files_sync(rt, &sync, err) < 0))
-        return err_wrap(err, "volume %.100s", volume->name);
-    return 0;
+    if (mount_probe(folder, err) == 0 && (!file_exists(folder) || files_sync(rt, &sync, err) == 0))
+        return 0;
+    if (err->reason == REASON_FILE_CONFLICT)
+        str_fill(err->object, sizeof(err->object), volume->name);
+    return err_wrap(err, "volume %.100s", volume->name);
 }

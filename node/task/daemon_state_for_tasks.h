@@ -44,6 +44,8 @@ struct task_parts {
     bool checks_network;                 /* a network check is running */
     struct restores *restores; /* the restores of node/backup/restore; NULL if there are none */
     struct backup_download *downloads; /* a list of the running downloads from backups, or NULL */
+    /* A list of the merges of deployed files for which tasks must stop (file_conflicts.h). */
+    struct file_conflict *file_conflicts;
 };
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/os/user_namespace.h"
+#include "base/reason.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -26,6 +27,7 @@ struct merge {
     int root;
     const struct fileset *old;
     const struct image_files *new;
+    bool has_writers;
     size_t changes;
 };
 
@@ -189,6 +191,13 @@ static int open_part(int dir)
     return openat(dir, PART_NAME, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 }
 
+static int refuse_conflict(struct err *err)
+{
+    return err_set_reason(
+        err, ERR_CONFLICT, REASON_FILE_CONFLICT, NULL,
+        "a file that a program has changed is replaced only after it has stopped");
+}
+
 /* Rename @name, which holds a program's version of @e, to the first free NAME.kept-N. */
 static int keep_aside(int dir, const char *name, const struct fileset_entry *e, struct err *err)
 {
@@ -213,6 +222,8 @@ static int keep_aside(int dir, const char *name, const struct fileset_entry *e, 
 static int rewrite(struct merge *m, int dir, int fd, const struct fileset_entry *e, bool conflict,
                    struct err *err)
 {
+    if (conflict && m->has_writers)
+        return refuse_conflict(err);
     int rv = image_fileset_read(m->new, e, -1, err);
     if (rv == 0 && conflict) {
         cleanup_close int copy = open_part(dir);
@@ -285,7 +296,7 @@ static int write_entry(struct merge *m, const struct fileset_entry *e, struct er
     rv = make_part(m, dir, e, err);
     bool torn = m->old->n == 0 && e->kind == FILESET_FILE && is_empty_file(dir, name_of(e));
     if (rv == 0 && !torn && is_conflict(m->root, old, e))
-        rv = keep_aside(dir, name_of(e), e, err);
+        rv = m->has_writers ? refuse_conflict(err) : keep_aside(dir, name_of(e), e, err);
     if (rv == 0 && renameat(dir, PART_NAME, dir, name_of(e)) < 0)
         rv = err_errno(err, errno, "rename");
     if (rv < 0)
@@ -314,10 +325,21 @@ static int change_mode(struct merge *m, const struct fileset_entry *e, struct er
     return fchmod(fd, e->mode) < 0 ? err_errno(err, errno, "chmod") : sync_one(m, fd, err);
 }
 
-int files_merge(int root_fd, const struct fileset *old, const struct image_files *new,
-                image_progress_cb progress, void *arg, struct err *err)
+static void find_conflict(void *found, const char *path, enum files_change change)
 {
-    struct merge m = {.root = root_fd, .old = old, .new = new};
+    (void)path;
+    *(bool *)found |= change == FILES_CONFLICT;
+}
+
+int files_merge(int root_fd, const struct fileset *old, const struct image_files *new,
+                bool has_writers, image_progress_cb progress, void *arg, struct err *err)
+{
+    struct merge m = {.root = root_fd, .old = old, .new = new, .has_writers = has_writers};
+    bool has_conflict = false;
+    if (has_writers)
+        files_foresee(root_fd, old, &new->set, find_conflict, &has_conflict);
+    if (has_conflict)
+        return refuse_conflict(err);
     bool found = false; /* something that an interrupted merge may have left unsynced */
     int rv = 0;
     for (size_t i = old->n; i > 1 && rv == 0; i--)

@@ -33,9 +33,11 @@ void files_foresee(int root_fd, const struct fileset *old, const struct fileset 
                    files_change_cb cb, void *arg);
 
 /* Update the folder @root_fd from the set @old to @new, durably. @progress may be NULL; if it
- * returns false, the merge is canceled. */
+ * returns false, the merge is canceled. If the folder @has_writers, nothing is kept as NAME.kept-N:
+ * the merge fails with REASON_FILE_CONFLICT instead, and does so before its first change if
+ * files_foresee() shows the conflict. */
 int files_merge(int root_fd, const struct fileset *old, const struct image_files *new,
-                image_progress_cb progress, void *arg, struct err *err);
+                bool has_writers, image_progress_cb progress, void *arg, struct err *err);
 
 /* Note on each file of @set, in an extended attribute, which version was deployed. The attribute
  * goes into backups with the file, and a merge uses it if the old set is empty. Failures are

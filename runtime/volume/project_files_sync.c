@@ -171,20 +171,11 @@ static int open_folder(const struct files_sync *sync)
     return (int)syscall(SYS_openat2, AT_FDCWD, sync->folder, &how, sizeof(how));
 }
 
-static int merge(const struct files_sync *sync, const struct image_files *files,
+static int merge(const struct files_sync *sync, int fd, const struct image_files *files,
                  struct fileset *ret_kept, struct err *err)
 {
     cleanup_fileset struct fileset old = {0};
-    cleanup_close int fd = open_folder(sync);
     const struct fileset_entry *top = &files->set.entries[0];
-    if (fd < 0 && errno == ELOOP)
-        return err_set(err, ERR_DENIED,
-                       "cannot update %.100s: the path now passes through a symlink; if you "
-                       "created the link, deploy once "
-                       "directly on that node",
-                       sync->folder);
-    if (fd < 0)
-        return err_errno(err, errno, "open %s", sync->folder);
     if (sync->stamp)
         files_stamp_read_for(sync->stamp, sync->checkout, &files->set, &old, ret_kept);
     if (old.n == 0 && files_count(sync->folder, 1) == 0) {
@@ -199,17 +190,44 @@ static int merge(const struct files_sync *sync, const struct image_files *files,
         if (rv < 0)
             return rv;
     }
-    int rv = files_merge(fd, &old, files, sync->progress, sync->arg, err);
+    int rv = files_merge(fd, &old, files, sync->has_writers, sync->progress, sync->arg, err);
     if (rv == 0 && sync->marks)
         files_mark(fd, &files->set);
     return rv;
 }
 
+static bool is_filled(const struct files_sync *sync)
+{
+    return files_count(sync->folder, 1) > 0 && !files_stamp_is(sync->stamp, "");
+}
+
+static int merge_and_stamp(const struct files_sync *sync, const struct image_files *files,
+                           struct err *err)
+{
+    const bool may_fail = sync->is_optional && is_filled(sync);
+    cleanup_fileset struct fileset kept = {0};
+    cleanup_close int fd = open_folder(sync);
+    struct err why = {0};
+    if (fd < 0 && errno == ELOOP)
+        return err_set(err, ERR_DENIED,
+                       "cannot update %.100s: the path now passes through a symlink; if you "
+                       "created the link, deploy once "
+                       "directly on that node",
+                       sync->folder);
+    if (fd < 0)
+        return err_errno(err, errno, "open %s", sync->folder);
+    int rv = merge(sync, fd, files, &kept, &why);
+    if (rv == 0 && sync->stamp)
+        rv = write_stamps(sync, &files->set, &kept, &why);
+    if (rv == 0 || (may_fail && rv != ERR_CANCELED))
+        return 0;
+    return err_set_from(err, &why, rv, "%s", why.msg);
+}
+
 static int bring(struct runtime *rt, const struct files_sync *sync, struct err *err)
 {
     cleanup_free struct image_files *files = mem_alloc(1, sizeof(*files));
-    bool newer =
-        sync->only_empty && files_count(sync->folder, 1) > 0 && !files_stamp_is(sync->stamp, "");
+    bool newer = sync->only_empty && is_filled(sync);
     struct err why = {0};
     if (newer && sync->lacks_set)
         return 0;
@@ -218,10 +236,8 @@ static int bring(struct runtime *rt, const struct files_sync *sync, struct err *
         return newer || (sync->stamp && files_stamp_is(sync->stamp, sync->digest))
                    ? 0
                    : err_set_from(err, &why, why.code, "%s", why.msg);
-    cleanup_fileset struct fileset kept = {0};
-    int rv = newer ? 0 : merge(sync, files, &kept, err);
-    if (rv == 0 && sync->stamp)
-        rv = write_stamps(sync, &files->set, &kept, err);
+    const int rv = newer ? write_stamps(sync, &files->set, &(struct fileset){0}, err)
+                         : merge_and_stamp(sync, files, err);
     fileset_release(&files->set);
     return rv;
 }

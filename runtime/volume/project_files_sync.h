@@ -30,8 +30,10 @@ struct files_sync {
     /* With @only_empty: existing content may be older than the set, so no stamp is written for it.
      */
     bool lacks_set;
-    bool marks;                 /* call files_mark() after the merge */
-    bool users_folder;          /* the folder is a user's own, so it keeps its owner and mode */
+    bool has_writers;  /* as for files_merge() */
+    bool is_optional;  /* a failed merge is no error if the folder has been filled before */
+    bool marks;        /* call files_mark() after the merge */
+    bool users_folder; /* the folder is a user's own, so it keeps its owner and mode */
     image_progress_cb progress; /* may be NULL */
     void *arg;
 };

@@ -349,7 +349,7 @@ static void work_compare_volume(void *arg)
     if (fd < 0)
         return; /* no task has made it yet */
     /* The deploy before may be only a moment old. If its files are lost, this one repairs that. */
-    volume_files_update(rt, &w->volume, on_progress, w, &ignored);
+    volume_files_update(rt, &w->volume, VOLUME_FILES_BESIDE_WRITERS, on_progress, w, &ignored);
     if (r->list.len > 0)
         fileset_parse((const char *)r->list.data, r->list.len, &files->set, &w->err);
     else if (image_fileset_fetch(rt, r->digest, on_progress, w, &w->err) == 0)

@@ -26,6 +26,7 @@ enum {
 
 struct imagecare {
     struct daemon *daemon;
+    imagecare_merge_cb on_merge_failed;
     struct controller *keeper;  /* tells the runtime what to keep */
     struct controller *cleaner; /* makes room */
     bool is_short;              /* the last one could not make enough */
@@ -124,6 +125,8 @@ static void done_files(void *arg)
     struct imagecare *care = job->care;
     care->fetching = false;
     care->files_failed = !job->fetched;
+    for (size_t i = 0; i < job->files.errors_n; i++)
+        care->on_merge_failed(care->daemon, &job->files.errors[i]);
     free_job(job);
     if (care->files_again)
         controller_wake_in(care->keeper, 0);
@@ -248,10 +251,11 @@ static const struct controller_ops cleaner_ops = {
     .step = make_room,
 };
 
-void imagecare_start(struct daemon *d)
+void imagecare_start(struct daemon *d, imagecare_merge_cb on_merge_failed)
 {
     struct imagecare *care = d->images->imagecare = mem_alloc(1, sizeof(*care));
     care->daemon = d;
+    care->on_merge_failed = on_merge_failed;
     care->keeper = controller_new(d, &keeper_ops, care);
     care->cleaner = controller_new(d, &cleaner_ops, care);
     controller_wake(care->keeper);

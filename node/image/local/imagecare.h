@@ -14,10 +14,14 @@
 #include <stdint.h>
 
 struct daemon;
+struct err;
 struct imagecare;
 
+/* This is told why a deploy's files could not be merged into a volume. */
+typedef void (*imagecare_merge_cb)(struct daemon *d, struct err *err);
+
 /* Begin, once this machine is a member. */
-void imagecare_start(struct daemon *d);
+void imagecare_start(struct daemon *d, imagecare_merge_cb on_merge_failed);
 
 /* True when the disk was short at the last look, and no unused image was left to delete. NULL is
  * fine. */

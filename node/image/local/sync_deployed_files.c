@@ -69,12 +69,14 @@ static bool on_progress(void *arg, const char *text)
     return !atomic_load(&d->giving_up);
 }
 
-bool fileset_sync_work(const struct fileset_sync *care, struct daemon *d)
+bool fileset_sync_work(struct fileset_sync *care, struct daemon *d)
 {
     struct err err = {0};
-    size_t failed = 0;
     for (size_t i = 0; i < care->volumes_n; i++)
-        failed += volume_files_update(d->runtime, &care->volumes[i], on_progress, d, &err) < 0;
+        if (volume_files_update(d->runtime, &care->volumes[i], VOLUME_FILES_BESIDE_WRITERS,
+                                on_progress, d, &err) < 0)
+            LIST_ADD(care->errors) = err;
+    size_t failed = care->errors_n;
     for (size_t i = 0; care->keeper && i < care->digests_n && on_progress(d, ""); i++)
         failed += image_fileset_fetch(d->runtime, care->digests[i], on_progress, d, &err) < 0;
     if (failed > 0)
@@ -88,6 +90,7 @@ void fileset_sync_release(struct fileset_sync *care)
     for (size_t i = 0; i < care->digests_n; i++)
         free(care->digests[i]);
     free(care->digests);
+    free(care->errors);
     record_free_list(&volume_type, care->volumes, care->volumes_n);
     *care = (struct fileset_sync){0};
 }

@@ -15,6 +15,7 @@
 #include "store/model.h"
 
 struct daemon;
+struct err;
 struct store;
 
 /* One round of work. Zero the struct before use. */
@@ -24,6 +25,8 @@ struct fileset_sync {
     bool keeper;            /* this node is one of the FILES_KEEPERS that fetch every set */
     struct volume *volumes; /* the volumes on this node that a set is merged into */
     size_t volumes_n;
+    struct err *errors; /* those of the merges that have failed */
+    size_t errors_n;
 };
 
 /* Add the sets that @spec mounts to care->digests. */
@@ -34,7 +37,7 @@ void fileset_sync_add_spec(struct fileset_sync *care, const struct spec *spec);
 void fileset_sync_plan(struct fileset_sync *care, struct daemon *d);
 
 /* Do the planned work. Returns false if something failed and should be tried again. Blocks. */
-bool fileset_sync_work(const struct fileset_sync *care, struct daemon *d);
+bool fileset_sync_work(struct fileset_sync *care, struct daemon *d);
 
 /* Free what @care holds and zero it. */
 void fileset_sync_release(struct fileset_sync *care);

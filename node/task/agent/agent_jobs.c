@@ -27,6 +27,7 @@
 #include "node/task/quota/quota_keeper.h"
 #include "node/task/reconcile.h"
 #include "node/task/secret_mask.h"
+#include "node/task/storage/file_conflicts.h"
 #include "node/task/storage/kept_files.h"
 #include "node/task/storage/project_file_mounts.h"
 #include "node/task/storage/replica_volumes.h"
@@ -371,12 +372,15 @@ static void work_fetch(void *arg)
 
 static void done_fetch(struct agent_job *job)
 {
-    agent_on_fetched(job->agent, &job->err);
+    /* After a conflict, the task waits at a gate and then fetches again. */
+    if (!file_conflicts_resolve(job->agent->view.daemon, &job->err))
+        agent_on_fetched(job->agent, &job->err);
 }
 
 void agent_run_fetch(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_fetch, true);
+    job->beside.needs_newest = a->view.run == 0;
     a->fetching = job;
     daemon_job(a->view.daemon, POOL_IMAGES, work_fetch, on_done, job);
 }
@@ -623,12 +627,14 @@ static void work_files(void *arg)
 static void done_files(struct agent_job *job)
 {
     watch_files_on_start(&job->agent->view); /* they may be new ones */
+    file_conflicts_resolve(job->agent->view.daemon, &job->err);
     agent_on_filed(job->agent, &job->err);
 }
 
 void agent_run_files(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_files, true);
+    job->beside.needs_newest = true;
     bool opened = contents_of(a->view.daemon, &a->view.spec, &job->files, &job->err) == 0;
     daemon_job(a->view.daemon, POOL_GENERAL, opened ? work_files : work_failed, on_done, job);
 }

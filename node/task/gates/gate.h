@@ -149,6 +149,7 @@ struct gate {
     X(depends_gate)    /* waits for the services in depends_on */                                  \
     X(lease_gate)      /* a task with `single: true` runs only while this node has a lease */      \
     X(hold_gate)       /* keeps the task stopped during a backup or restore on this node */        \
+    X(conflict_gate)   /* waits while a deploy replaces files that a program has changed */        \
     X(restore_gate)    /* keeps the task stopped during a restore from an off-site backup */       \
     X(volume_gate)     /* waits until the task's replicated volumes are mounted */                 \
     X(writer_gate)     /* waits while a removed service still writes to the same storage */        \

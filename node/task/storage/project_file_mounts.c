@@ -85,7 +85,10 @@ static int take_volume(const struct task_files *task, const struct mount_spec *m
     if (rv == 0)
         rv = volume_ensure(task->runtime, v->name, &listed, err);
     if (rv == 0)
-        rv = volume_files_update(task->runtime, v, task->progress, task->arg, err);
+        rv = volume_files_update(task->runtime, v,
+                                 task->needs_newest ? VOLUME_FILES_BESIDE_WRITERS
+                                                    : VOLUME_FILES_IF_POSSIBLE,
+                                 task->progress, task->arg, err);
     if (rv == 0)
         *ret_folder = volume_files_folder(task->runtime, v);
     return rv;

@@ -23,6 +23,9 @@ struct task_files {
     /* For each mount, whether a container has changed this node's copy of the file
      * (store/storage/changed_project_file.h). This may be NULL. */
     const bool *written;
+    /* Fail unless its volumes get the files of the last deploy. Otherwise the task has had those of
+     * its own deploy already, and can go on with them. */
+    bool needs_newest;
     image_progress_cb progress;
     void *arg;
 };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * stop_tasks_using_volume - keep the tasks that use some volumes stopped on this node, for a backup
- * or restore.
+ * or restore, or for a deploy (file_conflicts.h).
  *
  * Such a request is called a "hold". The tasks stop as they do for `wherry stop`, keep their
  * containers, and start again when the hold is released. This counts neither as a failure nor as a
@@ -21,8 +21,8 @@ struct daemon;
 struct volume_hold;
 
 /* Stop the tasks that mount one of @volumes (their names on this node), and let none start. With
- * @writers_only, which is for backups, read-only mounts do not count. @purpose follows "waits for"
- * in the tasks' status, as in "the backup of volume shop_db". All arguments are copied. */
+ * @writers_only, which is not for restores, read-only mounts do not count. @purpose follows "waits
+ * for" in the tasks' status, as in "the backup of volume shop_db". All arguments are copied. */
 struct volume_hold *volume_hold_take(struct daemon *d, const char *const *volumes, size_t n,
                                      bool writers_only, const char *purpose);
 
