@@ -29,7 +29,7 @@ struct found_data {
     enum found_kind kind;
     char *name;         /* the volume's name on its node, or a written_file_name() */
     char *digest;       /* for a file: the deployed version that was changed */
-    int64_t changed_ms; /* when the data was last changed */
+    int64_t changed_ms; /* when the data was last changed, or was known to be current */
 } RECORD(found_data);
 
 /* A node reports the data that it has. A long list takes several changes. */
@@ -49,7 +49,7 @@ struct names_note {
 } RECORD(names_note);
 
 struct disk_survey {
-    bool wanted; /* this restore includes a survey */
+    bool wanted; /* surviving data may be used; otherwise only project directories are sought */
     bool begun;  /* a user has started the restore, so the nodes now examine their disks */
     /* The old cluster's volumes and per-replica data. In each volume, home_name is the node that
      * held the data. */
