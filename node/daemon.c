@@ -75,6 +75,7 @@
 #include "runtime/common/registry.h"
 #include "runtime/drbd/drbd_shutdown.h"
 #include "runtime/runtime.h"
+#include "store/apply/state_check.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -535,6 +536,8 @@ int node_run(const struct node_options *options, struct err *err)
     mem_tune();
     log_open(options->log_json ? LOG_FORMAT_JSON : LOG_FORMAT_TEXT);
     log_never_block();
+    if (str_equal(getenv("WHERRY_CHECK_STATE"), "1"))
+        state_check_enable(true);
     sd_notify_take();
     sd_notify_send("STATUS=Starting: loading stored state\n");
     struct daemon *d = core_new();

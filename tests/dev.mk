@@ -13,6 +13,7 @@ TEST_PACKAGES += shellcheck pyflakes3 gcovr
 SELECTED = $(if $(TESTS),$(TESTS:%=$(O)/tests/unit/%_test),$(UNIT))
 
 $(UNIT): $(O)/tests/unit/case_filter.o
+$(UNIT) $(SIM): $(O)/tests/check_state.o
 
 test: $(SELECTED)
 	@for program in $^; do $(if $(CASE),CMOCKA_TEST_FILTER='*$(CASE)*') $$program || exit; done

@@ -15,6 +15,7 @@
 #include "store/apply/apply.h"
 #include "store/apply/default_event.h"
 #include "store/apply/quota/apply_quota.h"
+#include "store/apply/state_check.h"
 #include "store/level.h"
 
 #include "base/base.h"
@@ -142,8 +143,12 @@ static int call_handler(struct apply *apply, const struct change *change, struct
 static int dispatch(struct apply *apply, const struct change *change, struct err *err)
 {
     struct quota_gate gate;
+    struct state_check *checks = state_check_begin(apply->store);
     quota_gate_open(apply, change, &gate);
-    return quota_gate_close(apply, &gate, call_handler(apply, change, err), err);
+    const int rv = quota_gate_close(apply, &gate, call_handler(apply, change, err), err);
+    if (checks)
+        state_check_end(checks, rv < 0 ? NULL : change_name((int)change->kind));
+    return rv;
 }
 
 static void apply_new(struct pass *pass, const struct change *change,

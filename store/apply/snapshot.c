@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The whole state as bytes, back again, and its digest. */
 #include "store/apply/apply.h"
+#include "store/apply/state_check.h"
 #include "store/level.h"
 
 #include "base/base.h"
@@ -158,6 +159,8 @@ static int restore(struct store *store, const void *data, size_t len, bool trust
     store->sql = sql;
     store->meta = meta;
     reference_index_make(store);
+    if (trusted)
+        state_check_assert(store, "a snapshot");
     store_notify(store, ALL_TABLES);
     return 0;
 }

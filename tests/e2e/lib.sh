@@ -25,6 +25,11 @@ MB=1000000
 # Whether a new cluster encrypts depends on the kernel. Tests see the same on every machine, unless
 # WHERRY_WIREGUARD=kernel is set. LAB_ENCRYPT=on runs one on an encrypted network.
 export WHERRY_WIREGUARD=${WHERRY_WIREGUARD:-userspace}
+# Daemons abort when a change breaks an invariant of the state (store/apply/state_check.h), but not where their speed or size is measured.
+case $(realpath -m -- "$0") in
+*/tests/bench/* | */twenty.sh | */churn.sh | */steady_long.sh) ;;
+*) export WHERRY_CHECK_STATE=${WHERRY_CHECK_STATE:-1} ;;
+esac
 # Hosts of tests do not ask this machine's name servers: a lookup of a public registry fails at once.
 LAB_UNREACHABLE=$(awk '$1 == "nameserver" && $2 ~ /^[0-9.]+$/ {print $2}' /etc/resolv.conf)
 

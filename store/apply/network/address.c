@@ -288,6 +288,16 @@ int own_range_check(struct store *store, const char *name, const char *text, con
     return check_free_range(store, name, text, &range, err);
 }
 
+int64_t prefix_holder(struct store *store, const char *prefix)
+{
+    cleanup_of(cluster) struct cluster cluster = {0};
+    struct prefix range, block;
+    if (store_get(store, TABLE_CLUSTER, 1, &cluster) < 0 || !prefix_parse(cluster.pool, &range) ||
+        !prefix_parse(str_or_empty(prefix), &block))
+        return 0;
+    return lease_owner(store, POOL, (block.first - range.first) / BLOCK_SIZE);
+}
+
 void prefix_free(struct store *store, const struct network *network)
 {
     cleanup_of(cluster) struct cluster cluster = {0};
@@ -316,6 +326,15 @@ bool store_address_was_leased(struct store *store, const struct network *network
     const int64_t number = (int64_t)ntohl(netip_to4(address).s_addr) - block.first;
     return number < FIRST_ADDRESS || lease_last(store, network->id, number, number + 1) >= 0 ||
            lease_last(store, claims_of(network->id), number, number + 1) >= 0;
+}
+
+int64_t address_holder(struct store *store, const struct network *network, const char *address)
+{
+    struct prefix block;
+    struct in_addr parsed;
+    if (!prefix_parse(network->prefix, &block) || inet_pton(AF_INET, address, &parsed) != 1)
+        return 0;
+    return lease_owner(store, network->id, (int64_t)ntohl(parsed.s_addr) - block.first);
 }
 
 int address_take(struct store *store, const struct network *network, int64_t owner_id,

@@ -51,6 +51,12 @@ int address_claim(struct store *store, const struct network *network, const char
 int address6_claim(struct store *store, const struct network *network, const char *address,
                    int64_t owner_id, struct err *err);
 
+/* Return the ID of the network that was given the block @prefix of the pool, or 0. */
+int64_t prefix_holder(struct store *store, const char *prefix);
+
+/* Return the ID of the task or service to which address_take() has given @address, or 0. */
+int64_t address_holder(struct store *store, const struct network *network, const char *address);
+
 /* Give back those of @n addresses that are @owner_id's. */
 void addresses_return(struct store *store, const struct task_address *addresses, size_t n,
                       int64_t owner_id);

@@ -13,6 +13,7 @@
 
 #include "base/base.h"
 #include "store/apply/git/apply_git.h"
+#include "store/apply/state_check.h"
 #include "store/apply/storage/apply_replication.h"
 #include "store/secret/sealed_values.h"
 
@@ -356,6 +357,8 @@ int store_refound(struct store *store, const struct refound *refound,
     int rv = refound_all(&apply, refound, &result, err);
     store_forget_old(store, &before);
     sql_run(sql(&store->sql, SQL_COMMIT));
+    if (rv == 0)
+        state_check_assert(store, "a restore of the cluster");
     store_notify(store, ALL_TABLES);
     if (rv == 0)
         *ret_result = result;
