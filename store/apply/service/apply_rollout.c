@@ -22,6 +22,10 @@
 #include "store/spec/sidecars.h"
 #include "store/spec/spec_change.h"
 
+enum {
+    ROLLBACK_ADDRESSES_LEVEL = 12, /* before it, a service kept those of the newer revision */
+};
+
 static bool may_follow(enum rollout_state from, enum rollout_state to)
 {
     switch (to) {
@@ -102,7 +106,9 @@ static int roll_back(struct apply *apply, struct service *service, int64_t revis
     bool changed = service_revise(apply, service, &spec, cause);
     rv = service_claim_ports(apply, service, err);
     if (rv == 0)
-        rv = service_settle_name_addresses(apply, service, err);
+        rv = store_level(apply->store) >= ROLLBACK_ADDRESSES_LEVEL
+                 ? service_settle_addresses(apply, service, err)
+                 : service_settle_name_addresses(apply, service, err);
     if (rv == 0)
         rv = egress_check_services(apply->store, service, 1, err);
     if (rv == 0)

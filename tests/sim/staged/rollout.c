@@ -285,3 +285,21 @@ STAGED_RUN(a_rollout_pauses_although_the_old_task_is_leaving_its_node)
     exits(1, N1, "deploy -f app/compose.yaml");
     within(60, lines(wherry(N1, "status")->output, "paused"));
 }
+
+STAGED_RUN(a_rollback_takes_the_addresses_of_its_revision_again)
+{
+    static const char file[] = "{services: {web: {image: web, networks: {%s}},"
+                               " api: {image: api, networks: [front, back]}}, networks:"
+                               " {front: {}, back: {ipam: {config: [{subnet: 172.28.0.0/24}]}}}}";
+    form_cluster_of(1);
+    compose("app", file, "back: {ipv4_address: 172.28.0.50}");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    compose("app", file, "front: {}");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "rollback app.web");
+    const char *left = succeeds(N1, "network inspect app_front");
+    compose("other", "{services: {web: {image: web, networks: {n: {ipv4_address: 172.28.0.50}}}},"
+                     " networks: {n: {name: app_back, external: true}}}");
+    exits(err_exit_status(ERR_EXISTS), N1, "deploy -f other/compose.yaml");
+    expect(lines(left, "app.api") && !lines(left, "app.web"));
+}
