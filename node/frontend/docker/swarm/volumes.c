@@ -8,7 +8,6 @@
 #include "node/frontend/docker/swarm/in_use_check.h"
 #include "node/frontend/docker/swarm/networks.h"
 #include "node/frontend/docker/swarm/swarm_spec.h"
-#include "node/security/auth/other_stacks.h"
 #include "store/spec/docker_run.h"
 
 #define ANONYMOUS "com.docker.volume.anonymous"
@@ -19,7 +18,7 @@ static json_t *describe(struct docker_request *q, const struct volume *v)
     struct daemon *d = q->daemon;
     cleanup_free char *stack = swarm_stack_name(d, v->stack_id);
     char home[64] = "";
-    if (other_stacks_own(d->store, &q->caller, OWNED_VOLUME, v->name))
+    if (stack && !caller_sees(&q->caller, stack))
         return NULL;
     if (v->home_node_id)
         daemon_node_name(d, v->home_node_id, home, sizeof(home));
