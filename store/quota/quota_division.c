@@ -132,7 +132,9 @@ static void enter_service(void *arg, const struct service *service)
             continue;
         const bool is_older =
             task->revision != service->revision && store_task_spec(c->store, task, &older) == 0;
-        enter_task(c, at, is_older ? &older : &service->spec, task->desired == DESIRED_RUN);
+        /* The successor in a live move starts while it is still held. */
+        enter_task(c, at, is_older ? &older : &service->spec,
+                   task->desired == DESIRED_RUN || live_move_is_under_way(&task->live));
     }
     record_free_list(&task_type, tasks, n);
 }
