@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 enum {
-    RUNS_MAX = 512,
+    RUNS_MAX = 1024,
     SEEDS = 2,
     TAIL_BYTES = 3000, /* of the transcript of a run that fails */
 };

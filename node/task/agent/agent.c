@@ -1116,6 +1116,9 @@ void agent_adopt(struct agent *a, const struct container_state *state)
         a->view.run = state->run;
     a->has_lasted = a->view.run > a->view.task.attempts + 1;
     a->view.attempts = reported_attempts(a);
+    /* After a start that failed early, the container still has the exit code of the run before. */
+    const bool never_began = state->status != CONTAINER_RUNNING && state->run < a->view.run &&
+                             a->view.state != TASK_RUNNING;
     const struct ruling ruling = agent_gates_on_adopted(a, state);
     if (task_is_terminal(a->view.state)) {
         agent_phase_enter(a, AGENT_DONE);
@@ -1123,7 +1126,7 @@ void agent_adopt(struct agent *a, const struct container_state *state)
         ino_t inode;
         a->view.has_netns = netns_inode(a->view.netns, &inode, &(struct err){0}) == 0;
         suspend(a);
-    } else if (state->status == CONTAINER_CREATED || a->view.ready) {
+    } else if (state->status == CONTAINER_CREATED || a->view.ready || never_began) {
         agent_phase_enter(a, AGENT_FETCH);
     } else {
         /* Running or ended: the next look tells. */

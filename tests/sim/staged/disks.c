@@ -301,3 +301,22 @@ STAGED_RUN(disks_that_are_full_let_a_daemon_start_from_its_reserve)
     within(30, wherry(N1, "start app.db")->status == 0);
     expect(home() == N1);
 }
+
+STAGED_RUN(a_failed_start_after_an_import_does_not_complete_the_task_at_a_reboot)
+{
+    begin_with(1);
+    deploy("db", "data:/data");
+    succeeds(N1, "volume backup app_data data.tar");
+    const struct box *box = next_running("db", NULL);
+    world->machines[N1].sync_ms = 20;
+    struct user_command *import = wherry_start(N1, "volume import --force app_data data.tar");
+    while (box->status == CONTAINER_RUNNING)
+        pass_time(5);
+    world->failing_permille = 1000;
+    within(10, lines(succeeds(N1, "ps --format {message} app"), "^start: "));
+    pass_time(2000);
+    world->failing_permille = 0;
+    cut_all_power();
+    wherry_await(import);
+    within(60, serving("db") == 1);
+}
