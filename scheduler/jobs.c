@@ -9,6 +9,7 @@
 #include "scheduler/rollout/replace_task.h"
 
 #include "base/base.h"
+#include "scheduler/storage/writers.h"
 #include "store/task/run_once.h"
 
 enum {
@@ -100,6 +101,7 @@ static void seat_live(struct round *r, struct seat *seat, const struct task *tas
     struct planner *planner = r->planner;
     const struct service *service = service_of(r);
     const bool drains = node->availability == AVAILABLE_DRAIN;
+    struct write_answer answer;
     if (node->status != NODE_UP && is_global(r)) {
         seat->blocked = true; /* the run waits for its node */
         struct unplaced *unplaced = planner_unplaced(planner, service, seat->id);
@@ -112,6 +114,10 @@ static void seat_live(struct round *r, struct seat *seat, const struct task *tas
         seat->lost_on = node;
     } else if (drains && !replace_is_put_off(planner, service, task, REPLACE_MOVE)) {
         planner_end(planner, service, task, "node %s is draining", str_or_empty(node->name));
+        seat->blocked = true;
+    } else if (task->run == 0 && writers_evict(&planner->lookup, service, task, &answer) &&
+               answer.refusal == WRITE_NOT_HOME) {
+        planner_end(planner, service, task, "%s", answer.cause);
         seat->blocked = true;
     } else {
         seat->task = task;

@@ -6,8 +6,8 @@
 #include "scheduler/placement/companion.h"
 #include "scheduler/rollout/replace_task.h"
 #include "scheduler/rollout/supervise.h"
-#include "scheduler/storage/replication.h"
 #include "scheduler/storage/slot_volume_node.h"
+#include "scheduler/storage/writers.h"
 
 #include "base/base.h"
 #include "scheduler/rollout/stateful_order.h"
@@ -216,8 +216,12 @@ static bool outlasts(struct slots *slots, const struct task *old, const struct n
 static void seat_held(struct slots *slots, const struct task *task, const struct node *node)
 {
     struct slot *slot = slot_of(slots, task);
+    struct write_answer answer;
     if (!slot)
         end_surplus(slots, task, node);
+    else if (writers_evict(&slots->planner->lookup, slots_service(slots), task, &answer) &&
+             answer.refusal == WRITE_NOT_HOME)
+        planner_end(slots->planner, slots_service(slots), task, "%s", answer.cause);
     else if (!may_stay(task, node) || is_in_the_way(slots, slot, task) ||
              !companion_stays(&slots->planner->lookup, task) || slot->has_behind)
         planner_end(slots->planner, slots_service(slots), task,
@@ -367,11 +371,23 @@ static void vacate(struct slots *slots, struct slot *slot, const char *reason)
     slot->node = NULL;
 }
 
+/* When a database is split off from an application, its task waits for the application's old task
+ * to stop writing. The application's update in turn may wait for the database. */
+static bool blocks_new_writer(const struct slots *slots, const struct slot *slot)
+{
+    const struct lookup *lookup = &slots->planner->lookup;
+    const struct service *service = slots_service(slots);
+    const bool update_waits = slots->held_back || (slot->successor && slot->successor->run > 0);
+    return update_waits && slot->task->state == TASK_RUNNING && !rollout_is_paused(service) &&
+           writers_ask(lookup->view, lookup->data, service, slot->task, TASK_WAITING).refusal ==
+               WRITE_OTHER_SERVICE;
+}
+
 /* Tell what state @slot is in, now that all tasks are sorted. */
 static void judge(struct slots *slots, struct slot *slot, const struct node *node)
 {
     const struct task *task = slot->task;
-    char reason[sizeof(((struct step *)0)->reason)];
+    struct write_answer answer;
     if (!slot->wanted || ((slot->completed || slots->withdrawn) && !task)) {
         slot->state = SLOT_CLOSED;
     } else if (!task) {
@@ -383,9 +399,10 @@ static void judge(struct slots *slots, struct slot *slot, const struct node *nod
         vacate(slots, slot,
                task->network_task ? "the task whose network it shares is stopping"
                                   : "the task whose namespace it shares is stopping");
-    } else if (replication_evicts(&slots->planner->lookup, slots_service(slots), task, reason,
-                                  sizeof(reason))) {
-        vacate(slots, slot, reason);
+    } else if (writers_evict(&slots->planner->lookup, slots_service(slots), task, &answer)) {
+        vacate(slots, slot, answer.cause);
+    } else if (blocks_new_writer(slots, slot)) {
+        vacate(slots, slot, "another service takes over its storage");
     } else if (slot->node->status != NODE_UP && node) {
         slot->state = SLOT_CLOSED;
     } else if (slot->node->status != NODE_UP && !task_is_terminal(task->state)) {

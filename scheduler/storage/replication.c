@@ -418,23 +418,3 @@ bool replication_is_busy(const struct lookup *lookup, const struct spec *spec)
     }
     return false;
 }
-
-bool replication_evicts(const struct lookup *lookup, const struct service *service,
-                        const struct task *task, char *out, size_t size)
-{
-    const struct spec *spec = lookup_spec(lookup, service, task);
-    for (size_t i = 0; i < spec->mounts_n && !task_is_terminal(task->state); i++) {
-        const struct volume_home *home = volume_affinity_volume(lookup, &spec->mounts[i]);
-        if (!home || !volume_is_replicated(home->row))
-            continue;
-        const char *holds = replication_holds_tasks(home->row);
-        if (holds)
-            snprintf(out, size, "waiting for volume %s to %s", home->name, holds);
-        else if (home->node_id != task->node_id)
-            snprintf(out, size, "volume %s is now on another node", home->name);
-        else
-            continue;
-        return true;
-    }
-    return false;
-}

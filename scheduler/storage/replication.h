@@ -25,9 +25,4 @@ void replication_plan(struct planner *planner);
  * help. */
 bool replication_is_busy(const struct lookup *lookup, const struct spec *spec);
 
-/* True when @task of @service must stop because of a replicated volume. The reason is written to
- * @out. */
-bool replication_evicts(const struct lookup *lookup, const struct service *service,
-                        const struct task *task, char *out, size_t size);
-
 #endif

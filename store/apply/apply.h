@@ -328,6 +328,11 @@ void task_delete(struct apply *apply, const struct task *task);
  * else *@ret_node is its row. */
 int task_node_get(struct apply *apply, int64_t node_id, struct node *ret_node, struct err *err);
 
+/* Refuse @task of @service, which runs @spec, if its data is on another node. The other refusals of
+ * store/storage/write_rule.h pass with time, and its node waits for that. */
+int task_check_home(struct apply *apply, const struct service *service, const struct spec *spec,
+                    const struct task *task, struct err *err);
+
 /* What users call a task ("app.web.2"), as a new string. */
 char *task_title(const struct task *task);
 

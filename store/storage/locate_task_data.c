@@ -64,6 +64,36 @@ struct data_index *data_index_read(struct store *store)
     return index;
 }
 
+struct data_index *data_index_read_for(struct store *store, const struct task *task,
+                                       const struct spec *spec)
+{
+    cleanup_path_uses struct path_uses uses = path_uses_of(spec);
+    cleanup_of(node) struct node node = {0};
+    struct volume *volumes = mem_alloc(spec->mounts_n + 1, sizeof(*volumes));
+    struct host_path *paths = mem_alloc(uses.n + 1, sizeof(*paths));
+    struct slot_data *slot = mem_alloc(1, sizeof(*slot));
+    struct data_rows rows = {.volumes = volumes, .paths = paths, .slots = slot};
+    const bool is_global = mode_is_global(spec->mode);
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (spec->mounts[i].kind == MOUNT_VOLUME &&
+            store_find(store, TABLE_VOLUME, str_or_empty(spec->mounts[i].source),
+                       &volumes[rows.volumes_n]) == 0)
+            rows.volumes_n++;
+    for (size_t i = 0; i < uses.n; i++)
+        if (store_find(store, TABLE_HOST_PATH, uses.list[i].path, &paths[rows.paths_n]) == 0)
+            rows.paths_n++;
+    if (is_global)
+        store_get(store, TABLE_NODE, task->node_id, &node);
+    cleanup_free char *name =
+        slot_data_name(task->stack, task->service, is_global ? 0 : task->slot, node.name);
+    rows.slots_n = store_find(store, TABLE_SLOT_DATA, name, slot) == 0;
+    if (rows.slots_n + rows.paths_n > 0)
+        store_list(store, TABLE_NODE, BY_NONE, 0, &rows.nodes, &rows.nodes_n);
+    struct data_index *index = data_index_new(&rows);
+    index->owns_rows = true;
+    return index;
+}
+
 const struct data_rows *data_index_rows(const struct data_index *index)
 {
     return &index->rows;

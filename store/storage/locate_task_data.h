@@ -102,6 +102,11 @@ struct data_index *data_index_new(const struct data_rows *rows);
 /* Create an index of a copy of the rows that @store has now. */
 struct data_index *data_index_read(struct store *store);
 
+/* Like data_index_read(), but with only the volumes, host paths and slot of @task, which runs
+ * @spec. It has the nodes only if one of the last two needs them. */
+struct data_index *data_index_read_for(struct store *store, const struct task *task,
+                                       const struct spec *spec);
+
 /* Return the rows of @index. Use this to list all data, including data that no task uses. */
 const struct data_rows *data_index_rows(const struct data_index *index);
 

@@ -14,6 +14,7 @@
 #include "node/monitor/status/task_condition.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/format/image_tag_version.h"
+#include "scheduler/storage/writers.h"
 #include "store/replication/replication.h"
 #include "store/storage/locate_task_data.h"
 #include "store/task/run_once.h"
@@ -503,6 +504,35 @@ static void say_tag(const struct looked *l, struct health_reply *to)
                  ref.tag);
 }
 
+/* No node starts such a task, but one of an earlier release may have. */
+static void say_wrong_writer(const struct looked *l, struct health_reply *to)
+{
+    const struct service *s = l->service;
+    for (size_t i = 0; i < l->view->tasks_n; i++) {
+        const struct task *t = &l->view->tasks[i];
+        if (t->service_id != s->id || t->desired != DESIRED_RUN || t->run == 0 ||
+            task_is_terminal(t->state))
+            continue;
+        const struct write_answer answer = writers_ask(l->view, l->index, s, t, TASK_RUNNING);
+        if (answer.refusal == WRITE_NOT_HOME && !answer.is_replicated) {
+            cleanup_free char *advice = str_printf(
+                "run 'wherry restart %s' to go back to that data; what the task has written stays "
+                "on its node, in 'wherry volume ls'",
+                l->name);
+            diagnose_add(to, REASON_STARTED_WITHOUT_DATA, FINDING_BROKEN, "service", l->name,
+                         advice, "%s.%" PRId64 " has started without its data: %s", l->name,
+                         t->slot, answer.cause);
+            return;
+        }
+        if (answer.refusal == WRITE_OTHER_SERVICE && t->state == TASK_RUNNING) {
+            diagnose_add(to, REASON_SECOND_WRITER, FINDING_BROKEN, "service", l->name,
+                         "stop one of the two services", "%s.%" PRId64 " is a second writer: %s",
+                         l->name, t->slot, answer.cause);
+            return;
+        }
+    }
+}
+
 void diagnose_service(const struct view *view, const struct plan *plan, const struct service *s,
                       struct health_reply *to)
 {
@@ -513,6 +543,7 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
     diagnose_slots(view, plan->data, s, to);
     diagnose_files(view, plan->data, s, to);
     diagnose_os_image_paths(view, s, to);
+    say_wrong_writer(&l, to);
     if (s->stopped) {
         say_stopped(&l, to);
         return;

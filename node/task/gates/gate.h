@@ -152,7 +152,7 @@ struct gate {
     X(conflict_gate)   /* waits while a deploy replaces files that a program has changed */        \
     X(restore_gate)    /* keeps the task stopped during a restore from an off-site backup */       \
     X(volume_gate)     /* waits until the task's replicated volumes are mounted */                 \
-    X(writer_gate)     /* waits while a removed service still writes to the same storage */        \
+    X(write_gate)      /* waits until the task may write its data on this node */                  \
     X(slot_gate)       /* waits until anonymous and per-replica volumes are on this node */        \
     X(quota_gate)      /* waits until the task's quota has enough memory on this node */           \
     X(disk_gate)       /* keeps the task's stack within its disk quota */                          \

@@ -8,13 +8,14 @@
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "store/replication/replication.h"
+#include "store/storage/write_rule.h"
 
 bool volume_gate_is_open(const struct daemon *d, const struct volume *volume)
 {
     if (replication_uses_directory(volume))
         return true;
-    return volume->replication.phase == REPLICATION_ACTIVE && volume->home_node_id == d->id &&
-           !replication_holds_tasks(volume) && d->task->copy_is_mounted &&
+    return volume->replication.phase == REPLICATION_ACTIVE &&
+           write_rule_of_volume(volume, d->id) == WRITE_ALLOWED && d->task->copy_is_mounted &&
            d->task->copy_is_mounted(d->task->copies, volume);
 }
 

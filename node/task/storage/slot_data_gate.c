@@ -14,6 +14,7 @@
 #include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/live_move_gate.h"
+#include "node/task/gates/write_gate.h"
 #include "node/task/reconcile.h"
 #include "node/task/storage/replica_volumes.h"
 #include "node/task/storage/slot_move.h"
@@ -80,25 +81,6 @@ static bool is_same_machine(const struct agent_view *a, const struct slot_copy *
     cleanup_of(node) struct node node = {0};
     return store_find(a->daemon->store, TABLE_NODE, str_or_empty(copy->node), &node) == 0 &&
            slot_copy_is_on(copy, &node);
-}
-
-/* Another task of the slot may still write, on a node that will say when it has stopped. */
-static bool has_writer(const struct agent_view *a)
-{
-    struct store *store = a->daemon->store;
-    struct task *tasks;
-    size_t n;
-    bool found = false;
-    store_list(store, TABLE_TASK, BY_SERVICE_ID, a->task.service_id, &tasks, &n);
-    for (size_t i = 0; i < n && !found; i++) {
-        const struct task *t = &tasks[i];
-        cleanup_of(node) struct node node = {0};
-        found = t->id != a->task_id && t->slot == a->task.slot && t->desired != DESIRED_READY &&
-                !task_is_terminal(t->state) && t->id != a->task.live.other_task &&
-                store_get(store, TABLE_NODE, t->node_id, &node) == 0 && node.status == NODE_UP;
-    }
-    record_free_list(&task_type, tasks, n);
-    return found;
 }
 
 /* A companion of the slot's former task may still write to its volumes on @node. */
@@ -230,7 +212,8 @@ static void record_volumes(const struct agent_view *a, struct slot_gate *gate)
         gate->claimed = true;
     else if (usable || gate->mounts.targets_n == 0)
         claim(a, gate, SLOT_KEPT, &data.current);
-    else if (!has_writer(a)) /* it started before the other node's claim was known */
+    else if (!write_gate_awaits_predecessor(
+                 a)) /* it started before the other node's claim was known */
         claim(a, gate, SLOT_MISSED, &data.current);
 }
 
@@ -582,7 +565,7 @@ static struct ruling take_over(const struct agent_view *a, struct slot_gate *gat
         claim(a, gate, SLOT_RENEWED, current);
     } else if (current->targets_n == 0) {
         claim(a, gate, SLOT_COPIED, current);
-    } else if (has_writer(a) || (up && has_borrower(a, &node))) {
+    } else if (write_gate_awaits_predecessor(a) || (up && has_borrower(a, &node))) {
         return wait_for_predecessor();
     } else if (up) {
         return finish_move(a, gate, node.id, current);

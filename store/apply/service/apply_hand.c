@@ -8,6 +8,7 @@
 #include "base/reason.h"
 #include "store/level.h"
 #include "store/spec/sidecars.h"
+#include "store/storage/write_rule.h"
 #include "store/task/task_layer.h"
 
 enum {
@@ -274,6 +275,18 @@ static bool has_other(struct apply *apply, const struct task *task)
     return found;
 }
 
+/* The data may have moved while the task was held. */
+static int check_released_home(struct apply *apply, const struct task *task, struct err *err)
+{
+    cleanup_of(service) struct service service = {0};
+    cleanup_of(spec) struct spec spec = {0};
+    if (store_level(apply->store) < WRITE_RULE_LEVEL ||
+        store_get(apply->store, TABLE_SERVICE, task->service_id, &service) < 0 ||
+        store_task_spec(apply->store, task, &spec) < 0)
+        return 0;
+    return task_check_home(apply, &service, &spec, task, err);
+}
+
 int apply_task_release(struct apply *apply, const struct change_task_release *change,
                        struct err *err)
 {
@@ -287,6 +300,8 @@ int apply_task_release(struct apply *apply, const struct change_task_release *ch
     if (has_other(apply, &task))
         return err_set(err, ERR_CONFLICT, "another task of %s is already set to run", title);
     if (task.desired == DESIRED_READY) {
+        if (check_released_home(apply, &task, err) < 0)
+            return err->code;
         task.desired = DESIRED_RUN;
         task.ready = false;
         apply_put(apply, TABLE_TASK, &task);

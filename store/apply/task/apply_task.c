@@ -10,6 +10,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/level.h"
+#include "store/storage/write_rule.h"
 #include "store/task/run_once.h"
 #include "store/task/task_layer.h"
 
@@ -119,9 +120,17 @@ static int check_host(struct apply *apply, const struct service *service,
     return 0;
 }
 
+int task_check_home(struct apply *apply, const struct service *service, const struct spec *spec,
+                    const struct task *task, struct err *err)
+{
+    const struct write_claim claim = {.task = task, .spec = spec, .service = service};
+    const struct write_answer answer = write_rule_ask_store(apply->store, &claim, NULL, 0);
+    return answer.refusal == WRITE_NOT_HOME ? err_set(err, ERR_CONFLICT, "%s", answer.cause) : 0;
+}
+
 /* The first task that uses a volume makes its node the volume's home. */
 static int settle_volumes(struct apply *apply, const struct service *service,
-                          const struct node *node, struct err *err)
+                          const struct node *node, int64_t slot, struct err *err)
 {
     int rv = 0;
     for (size_t i = 0; i < service->spec.mounts_n && rv == 0; i++) {
@@ -138,11 +147,11 @@ static int settle_volumes(struct apply *apply, const struct service *service,
             volume.home_node_id = node->id;
             free(steal(&volume.folder)); /* it was a folder of a member that is gone */
             apply_put(apply, TABLE_VOLUME, &volume);
-        } else if (volume.home_node_id != node->id) {
-            rv = err_set(err, ERR_CONFLICT, "volume %s is not on node %s", volume.name, node->name);
         }
     }
-    return rv;
+    const struct task task = {
+        .stack = service->stack, .service = service->name, .node_id = node->id, .slot = slot};
+    return rv < 0 ? rv : task_check_home(apply, service, &service->spec, &task, err);
 }
 
 /* What its service keeps for it, or the next free one. */
@@ -218,7 +227,7 @@ static int place(struct apply *apply, const struct service *service, const struc
 {
     const int64_t move_group = change->hold ? live_move_group_to(apply, service, node->id) : 0;
     if (!mode_is_global(service->spec.mode) && move_group == 0) {
-        int rv = settle_volumes(apply, service, node, err);
+        int rv = settle_volumes(apply, service, node, change->slot, err);
         if (rv < 0)
             return rv;
     }

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/task/gates/write_gate.h"
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "node/common/daemon.h"
+#include "node/task/agent/agent_view.h"
+#include "node/task/daemon_state_for_tasks.h"
+#include "node/task/reconcile.h"
+#include "store/storage/storage.h"
+#include "store/storage/volume_users.h"
+#include "store/storage/write_rule.h"
+
+/* Copies of what the rule needs to know about some tasks. The one that asks comes first. */
+struct claimants {
+    struct claimant {
+        struct task task;
+        struct spec spec;
+        struct service service;
+        struct revision *revisions;
+        size_t revisions_n;
+    } * list;
+    size_t list_n;
+};
+
+static struct claimant *add_claimant(struct claimants *all, struct store *store,
+                                     const struct task *task, const struct spec *spec)
+{
+    struct claimant *c = &LIST_ADD(all->list);
+    *c = (struct claimant){0};
+    record_copy(&task_type, task, &c->task);
+    record_copy(&spec_type, spec, &c->spec);
+    if (store_get(store, TABLE_SERVICE, task->service_id, &c->service) < 0)
+        c->service = (struct service){.stack = str_copy(str_or_empty(task->stack)),
+                                      .name = str_copy(str_or_empty(task->service)),
+                                      .removed = true};
+    return c;
+}
+
+/* Asks the rule, and frees @all. */
+static struct write_answer ask_for_first(struct claimants *all, struct store *store)
+{
+    cleanup_free struct write_claim *claims = mem_alloc(all->list_n, sizeof(*claims));
+    for (size_t i = 0; i < all->list_n; i++) {
+        struct claimant *c = &all->list[i];
+        if (all->list_n > 1)
+            store_list(store, TABLE_REVISION, BY_SERVICE_ID, c->task.service_id, &c->revisions,
+                       &c->revisions_n);
+        claims[i] =
+            (struct write_claim){&c->task, &c->spec, &c->service, c->revisions, c->revisions_n};
+    }
+    const struct write_answer answer =
+        write_rule_ask_store(store, claims, claims + 1, all->list_n - 1);
+    for (struct claimant *c = all->list; c < all->list + all->list_n; c++) {
+        record_release(&task_type, &c->task);
+        record_release(&spec_type, &c->spec);
+        record_release(&service_type, &c->service);
+        record_free_list(&revision_type, c->revisions, c->revisions_n);
+    }
+    free(steal(&all->list));
+    return answer;
+}
+
+/* The agents here know better than the rows whether their tasks run. */
+static void add_neighbours(struct claimants *all, const struct agent_view *a)
+{
+    for (const struct agent_view *b = reconcile_agents(a->daemon->task->reconcile); b;
+         b = b->next) {
+        if (b->task.service_id == a->task.service_id || b->spec.mounts_n == 0)
+            continue;
+        const bool runs = b->run > 0 && agent_may_run(b);
+        const bool will_run =
+            b->task.desired == DESIRED_RUN && !b->row_gone && !task_is_terminal(b->state);
+        cleanup_free char *storage =
+            runs || will_run ? storage_written_by_both(&a->spec, &b->spec) : NULL;
+        if (storage)
+            add_claimant(all, a->daemon->store, &b->task, &b->spec)->task.state =
+                runs ? TASK_RUNNING : TASK_WAITING;
+    }
+}
+
+/* Adds the other tasks in the slot of @a, or those of another service that are on other nodes. */
+static void add_tasks_of(struct claimants *all, const struct agent_view *a, int64_t service_id)
+{
+    struct store *store = a->daemon->store;
+    struct task *tasks;
+    size_t n;
+    store_list(store, TABLE_TASK, BY_SERVICE_ID, service_id, &tasks, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct task *t = &tasks[i];
+        cleanup_of(node) struct node node = {0};
+        cleanup_of(spec) struct spec spec = {0};
+        const bool is_wanted = service_id == a->task.service_id
+                                   ? t->slot == a->task.slot && t->id != a->task_id
+                                   : t->node_id != a->daemon->id;
+        if (!is_wanted || t->desired == DESIRED_READY || task_is_terminal(t->state) ||
+            store_get(store, TABLE_NODE, t->node_id, &node) < 0 || node.status != NODE_UP)
+            continue;
+        store_task_spec(store, t, &spec);
+        add_claimant(all, store, t, &spec);
+    }
+    record_free_list(&task_type, tasks, n);
+}
+
+/* A volume on a file server can have a writer on any node. */
+static void add_remote_users(struct claimants *all, const struct agent_view *a,
+                             const struct mount_spec *mount)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    struct service *users;
+    size_t n;
+    if (mount->kind != MOUNT_VOLUME ||
+        store_find(a->daemon->store, TABLE_VOLUME, str_or_empty(mount->source), &volume) < 0 ||
+        storage_of_volume(&volume) != STORAGE_REMOTE)
+        return;
+    volume_users_list(a->daemon->store, volume.name, &users, &n);
+    for (size_t i = 0; i < n; i++)
+        if (users[i].id != a->task.service_id)
+            add_tasks_of(all, a, users[i].id);
+    record_free_list(&service_type, users, n);
+}
+
+bool write_gate_awaits_predecessor(const struct agent_view *a)
+{
+    struct claimants all = {0};
+    add_claimant(&all, a->daemon->store, &a->task, &a->spec);
+    add_tasks_of(&all, a, a->task.service_id);
+    const bool has_others = all.list_n > 1;
+    return ask_for_first(&all, a->daemon->store).refusal >= WRITE_PREDECESSOR && has_others;
+}
+
+/* The rule is asked before the container is created too, because that creates its volumes. */
+static struct ruling check_write_rule(const struct agent_view *a, const void *state,
+                                      enum gate_stage stage)
+{
+    struct claimants all = {0};
+    (void)state;
+    if ((stage != STAGE_CREATE && stage != STAGE_START) || a->spec.mounts_n == 0)
+        return RULING_GO;
+    add_claimant(&all, a->daemon->store, &a->task, &a->spec)->task.run = a->run;
+    if (stage == STAGE_START && spec_writes_storage(&a->spec)) {
+        add_neighbours(&all, a);
+        for (size_t i = 0; i < a->spec.mounts_n; i++)
+            add_remote_users(&all, a, &a->spec.mounts[i]);
+    }
+    const struct write_answer answer = ask_for_first(&all, a->daemon->store);
+    return answer.refusal == WRITE_ALLOWED
+               ? RULING_GO
+               : ruling_of(GATE_WAIT, REASON_WAITING_FOR_DATA, "%s", answer.cause);
+}
+
+const struct gate write_gate = {.ask = check_write_rule};

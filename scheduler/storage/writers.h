@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * writers - apply the rule about who may write (store/storage/write_rule.h) to the tasks of a view.
+ * Pure.
+ */
+#ifndef WHERRY_SCHEDULER_STORAGE_WRITERS_H
+#define WHERRY_SCHEDULER_STORAGE_WRITERS_H
+
+#include "scheduler/lookup.h"
+#include "store/storage/write_rule.h"
+
+/* Return true if @task of @service must end because its data is elsewhere or on its way there, and
+ * put the cause into *@ret. A task that has run on a plain volume of its node stays, because only a
+ * person can choose between what it has written and the data on the home. */
+bool writers_evict(const struct lookup *lookup, const struct service *service,
+                   const struct task *task, struct write_answer *ret);
+
+/* Ask the rule about @task of @service, which runs. If its revision is not the current one, the
+ * other writers are the tasks that are to run and are in @state. */
+struct write_answer writers_ask(const struct view *view, const struct data_index *index,
+                                const struct service *service, const struct task *task,
+                                enum task_state state);
+
+#endif

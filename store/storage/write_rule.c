@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/storage/write_rule.h"
+
+#include "base/base.h"
+#include "store/replication/replication.h"
+#include "store/storage/storage.h"
+
+#include <stdarg.h>
+
+__attribute__((format(printf, 3, 4))) static void
+refuse_write(struct write_answer *answer, enum write_refusal refusal, const char *fmt, ...)
+{
+    va_list args;
+    if (refusal <= answer->refusal)
+        return;
+    answer->refusal = refusal;
+    va_start(args, fmt);
+    vsnprintf(answer->cause, sizeof(answer->cause), fmt, args);
+    va_end(args);
+}
+
+/* --- the current copy ------------------------------------------------------------------------- */
+
+enum write_refusal write_rule_of_volume(const struct volume *volume, int64_t node_id)
+{
+    if (volume->home_node_id != node_id && (volume->home_node_id || volume_is_replicated(volume)))
+        return WRITE_NOT_HOME;
+    return replication_holds_tasks(volume) ? WRITE_HELD : WRITE_ALLOWED;
+}
+
+static void check_volume_home(const struct volume *volume, const struct write_claim *claim,
+                              struct write_answer *answer)
+{
+    /* A global service has a volume on each node. In a live move, both tasks exist while the home
+     * changes, and the move decides which of them runs. */
+    if (!volume_is_replicated(volume) &&
+        (mode_is_global(claim->spec->mode) || task_moves_live(claim->task)))
+        return;
+    const enum write_refusal refusal = write_rule_of_volume(volume, claim->task->node_id);
+    const char *awaited = replication_holds_tasks(volume);
+    answer->is_replicated |= refusal != WRITE_ALLOWED && volume_is_replicated(volume);
+    if (awaited)
+        refuse_write(answer, refusal, "waiting for volume %s to %s", volume->name, awaited);
+    else
+        refuse_write(answer, refusal, "volume %s is on another node", volume->name);
+}
+
+/* Placing a task makes its node a home, so this finds a home that has moved since. A task that has
+ * run has data of its own at that path, as those of releases without homes do. */
+static void check_path_home(const struct dataset *path, const struct task *task,
+                            struct write_answer *answer)
+{
+    bool is_elsewhere = false;
+    if (path->on_drain != ON_DRAIN_WAIT || task->id == 0 || task->run > 0)
+        return;
+    for (size_t i = 0; i < path->copies_n; i++) {
+        const struct node *node = dataset_copy_node(&path->copies[i]);
+        if (node && node->id == task->node_id)
+            return;
+        is_elsewhere |= !path->copies[i].is_unwritten;
+    }
+    if (is_elsewhere)
+        refuse_write(answer, WRITE_NOT_HOME, "the data in %s is on another node", path->name);
+}
+
+/* --- other writers ---------------------------------------------------------------------------- */
+
+static void check_slot_writer(const struct dataset *slot, const struct task *task,
+                              const struct task *other, struct write_answer *answer)
+{
+    const struct node *home = dataset_home(slot);
+    if (!slot->slot || (home && home->id == task->node_id &&
+                        slot->slot->current.generation == task->volume_generation))
+        return;
+    if (other->service_id == task->service_id && other->slot == task->slot &&
+        other->id != task->live.other_task && slot->slot->current.targets_n > 0)
+        refuse_write(answer, WRITE_PREDECESSOR, "the previous task has yet to release its volumes");
+}
+
+static bool share_storage(const struct spec *a, const struct spec *b)
+{
+    cleanup_free char *storage = storage_written_by_both(a, b);
+    return storage != NULL;
+}
+
+/* Returns true if the service of @other wrote to the storage of @old when the revision of @old was
+ * last current. The row of a revision is created when the next one replaces it. */
+static bool were_deployed_together(const struct write_claim *old, const struct write_claim *other)
+{
+    const struct revision *then = NULL;
+    int64_t replaced_index = INT64_MAX;
+    for (size_t i = 0; i < old->revisions_n; i++)
+        if (old->revisions[i].service_id == old->service->id &&
+            old->revisions[i].revision == old->task->revision)
+            replaced_index = old->revisions[i].created_index;
+    for (size_t i = 0; i < other->revisions_n; i++) {
+        const struct revision *r = &other->revisions[i];
+        if (r->service_id == other->service->id && r->created_index >= replaced_index &&
+            (!then || r->revision < then->revision))
+            then = r;
+    }
+    return other->service->created_index < replaced_index &&
+           share_storage(old->spec, then ? &then->spec : &other->service->spec);
+}
+
+/* Returns true if a deploy has taken storage from the service of @old, and given it to @heir. */
+static bool passes_to(const struct write_claim *old, const struct write_claim *heir)
+{
+    return !share_storage(&old->service->spec, heir->spec) && !were_deployed_together(old, heir);
+}
+
+static bool has_shared_volume(const struct datasets *data)
+{
+    for (size_t i = 0; i < data->list_n; i++)
+        if (data->list[i].is_shared)
+            return true;
+    return false;
+}
+
+static void check_other_service(const struct datasets *data, const struct write_claim *claim,
+                                const struct write_claim *other, struct write_answer *answer)
+{
+    const struct task *task = claim->task, *theirs = other->task;
+    if (theirs->service_id == task->service_id ||
+        (theirs->node_id != task->node_id && !has_shared_volume(data)))
+        return;
+    cleanup_free char *storage = storage_written_by_both(claim->spec, other->spec);
+    if (!storage)
+        return;
+    /* Only one of two tasks that have not started may wait for the other. A task that has run
+     * beside a service need not wait for that one's removal. */
+    const bool must_wait =
+        other->service->removed
+            ? task->run == 0
+            : (passes_to(other, claim) && theirs->state != TASK_WAITING) || passes_to(claim, other);
+    if (must_wait)
+        refuse_write(answer, WRITE_OTHER_SERVICE, "%s.%s still writes to %s", theirs->stack,
+                     theirs->service, storage);
+}
+
+/* --- the rule --------------------------------------------------------------------------------- */
+
+struct write_answer write_rule_ask(const struct data_index *index, const struct write_claim *claim,
+                                   const struct write_claim *others, size_t others_n)
+{
+    struct write_answer answer = {0};
+    if (claim->spec->mounts_n + others_n == 0)
+        return answer;
+    cleanup_datasets struct datasets data =
+        datasets_of(index, claim->service, claim->spec, claim->task->slot);
+    for (size_t i = 0; i < data.list_n; i++) {
+        const struct dataset *d = &data.list[i];
+        if (d->volume && !d->is_shared)
+            check_volume_home(d->volume, claim, &answer);
+        if (d->kind == DATASET_HOST_PATH)
+            check_path_home(d, claim->task, &answer);
+        for (size_t k = 0; k < others_n && d->kind == DATASET_SLOT; k++)
+            check_slot_writer(d, claim->task, others[k].task, &answer);
+    }
+    for (size_t i = 0; i < others_n; i++) {
+        check(others[i].task->id != claim->task->id);
+        check_other_service(&data, claim, &others[i], &answer);
+    }
+    return answer;
+}
+
+struct write_answer write_rule_ask_store(struct store *store, const struct write_claim *claim,
+                                         const struct write_claim *others, size_t others_n)
+{
+    if (claim->spec->mounts_n + others_n == 0)
+        return (struct write_answer){0};
+    struct data_index *index = data_index_read_for(store, claim->task, claim->spec);
+    const struct write_answer answer = write_rule_ask(index, claim, others, others_n);
+    data_index_free(index);
+    return answer;
+}

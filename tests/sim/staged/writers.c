@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Storage that a deploy takes from one service and gives to another. */
+#include "stage.h"
+
+#define DEPLOY "deploy --yes -f shop/compose.yaml"
+#define MOUNT  "volumes: ['data:/data'], "
+#define NFS    "driver_opts: {type: nfs, o: addr=10.0.0.9, device: ':/data'}"
+#define ON(n)  "deploy: {placement: {constraints: [node.hostname == " #n "]}}, "
+
+/* @db is NULL if there is no such service. The first task of main needs 20 s to stop. */
+static void write_release(int release, const char *main, const char *db, const char *volume)
+{
+    compose("shop",
+            "volumes: {data: {%s}}\nservices:\n"
+            "  main: {%s image: main, stop_grace_period: 20s,"
+            " environment: {SERVICE: main, RELEASE: %d, DOES: deaf}}\n"
+            "%s db: {%s image: db, healthcheck: {test: [CMD, ready], interval: 1s},"
+            " environment: {SERVICE: db, RELEASE: %d}}\n",
+            volume, main, release, db ? " " : "#", str_or_empty(db), release);
+}
+
+static bool runs_release(const char *service, int release)
+{
+    for (const struct box *b = NULL; (b = next_running(service, b));)
+        if (b->does.release == release)
+            return true;
+    return false;
+}
+
+static void expect_one_writer(void)
+{
+    expect(!runs_release("main", 1) || !running("db"));
+}
+
+static void split_database_off(const char *main, const char *db, const char *volume)
+{
+    form_cluster_of(2);
+    write_release(1, MOUNT ON(n1), NULL, volume);
+    succeeds(N1, DEPLOY);
+    programs_on_change = expect_one_writer;
+    write_release(2, main, db, volume);
+    expect(lines(succeeds(N1, DEPLOY), "shop.main still writes to volume shop_data"));
+    expect(serving("db") == 1 && runs_release("main", 2));
+}
+
+STAGED_RUN(writers_a_new_service_waits_for_the_one_that_loses_the_volume)
+{
+    split_database_off("", MOUNT, "");
+}
+
+STAGED_RUN(writers_a_new_service_waits_for_another_node_on_a_file_server)
+{
+    split_database_off("", MOUNT ON(n2), NFS);
+}
+
+STAGED_RUN(writers_the_old_one_stops_although_its_update_waits_for_the_new_one)
+{
+    split_database_off("depends_on: {db: {condition: service_healthy}},", MOUNT, "");
+}
+
+STAGED_RUN(writers_that_one_file_has_named_together_do_not_wait_for_each_other)
+{
+    form_cluster_of(1);
+    write_release(1, MOUNT, MOUNT, "");
+    succeeds(N1, DEPLOY);
+    write_release(2, "", MOUNT, "");
+    succeeds(N1, DEPLOY " --detach");
+    within(10, runs_release("db", 2));
+    expect(runs_release("main", 1));
+}

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "world.h"
+
+#include "store/db/internal.h"
+#include "store/level.h"
+#include "store/storage/write_rule.h"
+
+/* Only a failover moves a volume from under a held task, so this writes the row itself. */
+static void move_home(struct store *store, int64_t node_id)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    assert_int_equal(store_find(store, TABLE_VOLUME, "app_data", &volume), 0);
+    volume.home_node_id = node_id;
+    row_put(store, TABLE_VOLUME, &volume);
+}
+
+static void a_task_is_neither_created_nor_released_away_from_its_volume(void **state)
+{
+    struct world *w = *state;
+    struct mount_spec data = {.kind = MOUNT_VOLUME, .source = "app_data", .target = "/data"};
+    struct deploy_service file = {
+        .name = "db", .spec = {.image = "db", .replicas = 2, .mounts = &data, .mounts_n = 1}};
+    init_three(w);
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){LEVEL_KNOWN});
+    deploy_app(w, &file, 1, false);
+    cleanup_of(service) struct service db = get_service(w, "app.db");
+    struct change_task_create create = {.service_id = db.id,
+                                        .service_index = db.modified_index,
+                                        .slot = 1,
+                                        .node_id = 1,
+                                        .hold = true};
+    const struct change_task_release release = {must(w, CHANGE_TASK_CREATE, &create)};
+    create.slot = create.node_id = 2;
+    refused(w, CHANGE_TASK_CREATE, &create, ERR_CONFLICT, "app_data is on another node");
+    move_home(w->store, 2);
+    move_home(w->twin, 2);
+    refused(w, CHANGE_TASK_RELEASE, &release, ERR_CONFLICT, "app_data is on another node");
+}
+
+static void a_new_task_does_not_start_where_a_host_path_has_lost_its_home(void **state)
+{
+    const struct node nodes[] = {{.id = 1, .name = "n1"}, {.id = 2, .name = "n2"}};
+    struct path_home home = {.service = "app.db", .node = "n2", .held_data = true};
+    const struct host_path path = {.path = "/srv/db", .homes = &home, .homes_n = 1};
+    struct mount_spec mount = {.kind = MOUNT_BIND, .source = "/srv/db", .target = "/data"};
+    const struct service db = {
+        .stack = "app", .name = "db", .spec = {.mounts = &mount, .mounts_n = 1}};
+    struct task task = {.id = 7, .slot = 1, .node_id = 1};
+    const struct write_claim claim = {.task = &task, .spec = &db.spec, .service = &db};
+    struct data_index *index = data_index_new(
+        &(struct data_rows){.nodes = nodes, .nodes_n = 2, .paths = &path, .paths_n = 1});
+    (void)state;
+    assert_int_equal(write_rule_ask(index, &claim, NULL, 0).refusal, WRITE_NOT_HOME);
+    task.node_id = 2;
+    assert_int_equal(write_rule_ask(index, &claim, NULL, 0).refusal, WRITE_ALLOWED);
+    data_index_free(index);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_task_is_neither_created_nor_released_away_from_its_volume,
+                                        world_setup, world_teardown),
+        cmocka_unit_test(a_new_task_does_not_start_where_a_host_path_has_lost_its_home),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
