@@ -47,7 +47,7 @@ $(O)/tests/sim/cluster_test: TEST_LDFLAGS = \
   $(patsubst %,-Wl$(comma)--wrap=%,store_apply async_apply_begin async_apply_end store_snapshot store_restore_trusted)
 
 # Real daemons and commands on modelled machines. It replaces threads and system calls, which sanitizers do too.
-$(O)/tests/sim/system_test $(O)/tests/sim/staged_test: $(call obj,$(wildcard tests/sim/system/*.c))
+$(O)/tests/sim/system_test $(O)/tests/sim/staged_test: $(call obj,$(wildcard tests/sim/system/*.c tests/sim/system/checks/*.c))
 $(O)/tests/sim/staged_test: $(call obj,$(wildcard tests/sim/staged/*.c))
 
 # With -fPIC the compiler assumes that any exported function may be replaced, so it neither inlines one nor binds a call
@@ -69,7 +69,7 @@ planted-commands: $(O)/tests/sim/system_test
 	@echo $(O)
 	@echo $(TEST_LIB_OBJECTS)
 	@echo $(CC) $(filter-out $(WARN),$(ALL_CFLAGS)) -w -fPIC
-	@echo $(CC) $(ALL_LDFLAGS) $(OWN_FIRST) $<.o $(call obj,$(wildcard tests/sim/system/*.c))
+	@echo $(CC) $(ALL_LDFLAGS) $(OWN_FIRST) $<.o $(call obj,$(wildcard tests/sim/system/*.c tests/sim/system/checks/*.c))
 	@echo $(TEST_LIB) $(LIBS) $(FETCH_LIBS) -lcmocka
 
 check-planted:

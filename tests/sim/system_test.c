@@ -7,7 +7,8 @@
 
 #include <cmocka.h>
 
-#include "system/guarantees.h"
+#include "base/fs/file.h"
+#include "system/counts.h"
 #include "system/known.h"
 #include "system/shrink.h"
 
@@ -26,6 +27,7 @@ enum {
 static const char usage[] =
     "system_test                       the runs of the test suite\n"
     "system_test --seeds N [--from M]  N runs; exits with 1 if they find something new\n"
+    "system_test --hunt SECONDS        runs until one finds something new, and then exits with 1\n"
     "system_test --seed N [KIND]       one run as commands, shrunk to what KIND needs\n"
     "system_test --verbose N [KIND]    the same with all output and logs\n"
     "system_test --replay N            one run as a script for real machines\n"
@@ -68,7 +70,7 @@ static struct outcome recall_seed(uint64_t seed)
     static struct outcome earlier[SEEDS + 1];
     if (seed > SEEDS)
         return run_seed(seed);
-    if (earlier[seed].operations == 0)
+    if (earlier[seed].counts.operations == 0)
         earlier[seed] = run_seed(seed);
     return earlier[seed];
 }
@@ -85,43 +87,23 @@ static const struct finding *find_kind(const struct outcome *result, const char 
 static const struct known_violation *find_known(const struct finding *finding)
 {
     for (size_t i = 0; known_violations[i].kind; i++)
-        if (fnmatch(known_violations[i].kind, finding->kind, 0) == 0 &&
-            (known_violations[i].circumstances & ~finding->circumstances) == 0)
+        if (fnmatch(known_violations[i].kind, finding->kind, 0) == 0)
             return &known_violations[i];
     return NULL;
 }
 
 static void print_finding(const struct finding *finding)
 {
-    static const char *const names[] = {"FAULT",
-                                        "LOAD",
-                                        "DRAINS",
-                                        "MOVES",
-                                        "ROLLS_BACK",
-                                        "RESTORES",
-                                        "RECOVERS",
-                                        "OLD_DISK",
-                                        "NEW_MACHINE",
-                                        "RESTORED_FROM_FILE",
-                                        "RESTORED_ON_OLD_DISKS",
-                                        "RESTORED_ON_NEW_DISKS"};
-    _Static_assert(CIRCUMSTANCES == (1 << ARRAY_SIZE(names)) - 1, "each has a name");
-    printf("%s", finding->kind);
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-        if (finding->circumstances & 1U << i)
-            printf(" %s", names[i]);
-    printf(": %.*s\n", (int)strcspn(finding->text, "\n"), finding->text);
+    printf("%s: %.*s\n", finding->kind, (int)strcspn(finding->text, "\n"), finding->text);
 }
 
 /* --- one run ---------------------------------------------------------------------------------- */
 
-/* It must not turn into a known violation, or into another one. */
 static bool finds_the_same(const struct story *story, void *arg)
 {
     const struct finding *wanted = arg;
     const struct outcome result = run(story, NULL, false);
-    const struct finding *found = find_kind(&result, wanted->kind);
-    return found && find_known(found) == find_known(wanted);
+    return find_kind(&result, wanted->kind);
 }
 
 /* Print the run of @seed, shrunk for @kind unless that is NULL. Returns how much it found. */
@@ -151,19 +133,13 @@ struct tally {
         int runs;
     } kinds[KINDS_MAX];
     size_t n;
+    struct counts sum;
 };
-
-static bool is_alike(const struct finding *a, const struct finding *b)
-{
-    return find_known(a) == find_known(b) &&
-           (find_known(a) ||
-            (str_equal(a->kind, b->kind) && (a->circumstances & ~b->circumstances) == 0));
-}
 
 static void count(struct tally *tally, uint64_t seed, const struct finding *finding)
 {
     size_t i = 0;
-    while (i < tally->n && !is_alike(&tally->kinds[i].first, finding))
+    while (i < tally->n && !str_equal(tally->kinds[i].first.kind, finding->kind))
         i++;
     if (i == tally->n) {
         check(tally->n++ < KINDS_MAX);
@@ -183,16 +159,16 @@ static double cpu_seconds(void)
 
 static void run_seeds(uint64_t from, uint64_t n, struct tally *ret)
 {
-    struct outcome sum = {0};
     const double before = cpu_seconds();
     *ret = (struct tally){0};
     for (uint64_t seed = from; seed < from + n; seed++) {
         const struct outcome result = recall_seed(seed);
-        for (size_t i = 0; i < result.findings_n; i++)
+        for (size_t i = 0; i < result.findings_n; i++) {
             count(ret, seed, &result.findings[i]);
-        sum.operations += result.operations;
-        sum.commands += result.commands;
-        sum.simulated_ms += result.simulated_ms;
+            printf("seed %" PRIu64 ", ", seed);
+            print_finding(&result.findings[i]);
+        }
+        counts_add(&ret->sum, &result.counts);
     }
     for (size_t i = 0; i < ret->n; i++) {
         printf("%s in %d runs, first with seed %" PRIu64 ": ",
@@ -202,7 +178,25 @@ static void run_seeds(uint64_t from, uint64_t n, struct tally *ret)
     }
     printf("%" PRIu64 " runs, %" PRId64 " operations, %" PRId64 " commands and %" PRId64
            " simulated minutes in %.1f CPU seconds\n",
-           n, sum.operations, sum.commands, sum.simulated_ms / 60000, cpu_seconds() - before);
+           n, ret->sum.operations, ret->sum.commands, ret->sum.simulated_ms / 60000,
+           cpu_seconds() - before);
+}
+
+/* Returns true if a run finds something new within @seconds of CPU time. */
+static bool hunt(double seconds)
+{
+    uint64_t seed = 1;
+    for (; cpu_seconds() < seconds; seed++) {
+        const struct outcome result = run_seed(seed);
+        for (size_t i = 0; i < result.findings_n && cpu_seconds() < seconds; i++)
+            if (!find_known(&result.findings[i])) {
+                printf("%s with seed %" PRIu64 " after %.0f CPU seconds\n", result.findings[i].kind,
+                       seed, cpu_seconds());
+                return true;
+            }
+    }
+    printf("nothing in %" PRIu64 " seeds\n", seed - 1);
+    return false;
 }
 
 /* --- tests ------------------------------------------------------------------------------------ */
@@ -225,19 +219,30 @@ static void random_runs_find_only_known_violations(void **state)
         show(tally.kinds[i].seed, kind, false);
         fail_msg("again: system_test --verbose %" PRIu64 " %s", tally.kinds[i].seed, kind);
     }
+    if (number_from(getenv("SIM_SYSTEM_SEEDS"), SEEDS) >= FLOOR_SEEDS)
+        assert_true(counts_report(&tally.sum, false));
 }
 
-/* Otherwise it was fixed, and must leave the list so that it cannot return. */
-static void each_known_violation_shows_with_its_seed(void **state)
+static void the_page_of_guarantees_has_each_permit_and_known_violation(void **state)
 {
+#define X(name, sentence) sentence,
+    static const char *const sentences[] = {PERMITS(X)};
+#undef X
+    cleanup_buf struct buf page = BUF_INIT;
+    size_t listed = 0;
     (void)state;
-    for (size_t i = 0; known_violations[i].kind; i++) {
-        const struct outcome result = recall_seed(known_violations[i].seed);
-        const struct finding *found = find_kind(&result, known_violations[i].kind);
-        if (!found || find_known(found) != &known_violations[i])
-            fail_msg("%s is fixed, or needs another seed: see system/known.h",
-                     known_violations[i].kind);
-    }
+    assert_int_equal(file_read("docs/reference/guarantees.md", ROWS_MAX, &page, NULL), 0);
+    for (size_t i = 0; i < ARRAY_SIZE(sentences); i++)
+        if (!strstr(page.data, sentences[i]))
+            fail_msg("the page lacks '%s'", sentences[i]);
+    const char *known = strstr(page.data, "## Known violations");
+    assert_non_null(known);
+    for (size_t i = 0; known_violations[i].kind; i++)
+        if (!strstr(known, known_violations[i].sentence))
+            fail_msg("the page lacks '%s'", known_violations[i].sentence);
+    for (; (known = strstr(known, "\n- ")); known++)
+        listed++;
+    assert_int_equal(listed, ARRAY_SIZE(known_violations) - 1);
 }
 
 static void a_seed_gives_the_same_run_every_time(void **state)
@@ -273,10 +278,13 @@ int main(int argc, char **argv)
         story_draw(number_from(argv[2], 0), &story);
         story_fit_for_replay(&story);
         replay_script = stdout;
-        return run(&story, NULL, false).operations == 0;
+        return run(&story, NULL, false).counts.operations == 0;
     }
+    if (argc == 3 && str_equal(argv[1], "--hunt"))
+        return hunt((double)number_from(argv[2], 0));
     if (argc >= 3 && str_equal(argv[1], "--seeds")) {
         run_seeds(number_from(argc == 5 ? argv[4] : NULL, 1), number_from(argv[2], 0), &tally);
+        counts_report(&tally.sum, true);
         for (size_t i = 0; i < tally.n; i++)
             if (!find_known(&tally.kinds[i].first))
                 return 1;
@@ -290,7 +298,7 @@ int main(int argc, char **argv)
         return 0;
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(random_runs_find_only_known_violations),
-        cmocka_unit_test(each_known_violation_shows_with_its_seed),
+        cmocka_unit_test(the_page_of_guarantees_has_each_permit_and_known_violation),
         cmocka_unit_test(a_seed_gives_the_same_run_every_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -47,12 +47,6 @@ static bool is_paused_on(int machine)
     return false;
 }
 
-static void declare_fault(void)
-{
-    static const struct action action = {.group = FAULTS, .text = "<stack>", .effects = FAULT};
-    guarantees_on_step(&(struct step){.action = &action});
-}
-
 STAGED_RUN(live_moves_keep_the_memory_and_the_volumes_there_and_back)
 {
     const int home = begin_with("", ""), other = (home + 1) % 3;
@@ -248,7 +242,7 @@ static void isolate(int machine, bool cut)
 STAGED_RUN(live_moves_never_run_on_both_sides_of_a_partition)
 {
     begin_with("", "x-wherry: {failover: never}");
-    declare_fault();
+    data_permit_failovers();
     for (int round = 0; round < 16; round++) {
         const int from = db()->machine, to = (from + 1) % 3, victim = round % 2 ? from : to;
         begin_move(from, to, round / 2 * INT64_C(100) + world_below(100));
@@ -266,7 +260,7 @@ ALSO_WITH_NAMED_VOLUME(live_moves_never_run_on_both_sides_of_a_partition)
 static const struct box *begin_until_restored(int to)
 {
     const struct box *old = db();
-    declare_fault();
+    data_permit_failovers();
     begin_move(old->machine, to, 0);
     for (const int64_t end_ms = world->now_ms + 10000; !old->was_copied; pass_time(1))
         expect(world->now_ms < end_ms);
@@ -307,11 +301,22 @@ ALSO_WITH_NAMED_VOLUME(live_moves_are_not_undone_by_a_daemon_that_starts_from_an
 STAGED_RUN(live_moves_that_lose_the_memory_with_the_old_node_say_so)
 {
     const int home = begin_with("", ""), to = (home + 1) % 3;
-    declare_fault();
+    data_permit_failovers();
     struct user_command *move = wherry_start(to, "service move --live shop.db.1 n%d", to + 1);
     for (const int64_t end_ms = world->now_ms + 10000; !is_paused_on(home); pass_time(1))
         expect(world->now_ms < end_ms);
     machine_cut_power(home);
     const struct user_command *ended = wherry_await(move);
     expect(ended->status != 0 && lines(ended->output, "may have lost its memory"));
+}
+
+STAGED_RUN(live_moves_get_a_part_of_the_memory_quota_on_the_new_node)
+{
+    const int home = begin_with("", "mem_reservation: 3g");
+    const int64_t memory = db()->memory;
+    succeeds(N1, "cluster quota set shop memory=4g");
+    pass_time(5000);
+    succeeds(N1, "service move --live --timeout 60s shop.db.1");
+    within(5, has_settled());
+    expect(db()->machine != home && db()->memory == memory);
 }

@@ -58,9 +58,7 @@ static void move_files(const char *from, const char *to)
 
 static void replace_machine(const char *directory)
 {
-    static const struct action fault = {.group = FAULTS, .text = "<stack>", .effects = FAULT};
-    static const struct step step = {.action = &fault};
-    guarantees_on_step(&step);
+    data_permit_failovers();
     machine_cut_power(N2);
     pass_time(15000);
     succeeds(N1, "node rm --yes --force n2");

@@ -37,17 +37,9 @@ static int begin_with_db(const char *keys)
     return db_machine();
 }
 
-static void declare(unsigned effects)
-{
-    static struct action action = {.group = FAULTS, .text = "<stack>"};
-    static const struct step step = {.action = &action};
-    action.effects = effects;
-    guarantees_on_step(&step);
-}
-
 static void isolate(int machine, bool cut)
 {
-    declare(FAULT);
+    data_permit_failovers();
     for (int other = N1; other <= N3; other++) {
         wire_cut(machine, other, cut && other != machine);
         wire_cut(other, machine, cut && other != machine);
@@ -78,7 +70,7 @@ STAGED_RUN(slot_volumes_with_failover_never_are_awaited_on_a_drained_node_until_
     succeeds(via, "start -d shop.db");
     pass_time(10000);
     expect(running("shop.db") == 0);
-    declare(GIVES_UP);
+    data_give_up_all();
     succeeds(via, "volume abandon shop.db.1");
     within(20, serving("shop.db") == 1);
 }
@@ -86,7 +78,7 @@ STAGED_RUN(slot_volumes_with_failover_never_are_awaited_on_a_drained_node_until_
 STAGED_RUN(slot_volumes_are_left_behind_by_a_drain_only_after_asking)
 {
     const int home = begin_with_db(PLAIN_VOLUME ", x-wherry: {failover: 1h}"), via = (home + 1) % 3;
-    declare(FAULT);
+    data_permit_failovers();
     machine_cut_power(home);
     pass_time(15000);
     expect(lines(exits(12, via, "node drain -d n%d", home + 1), "shop.db.1 .*without its data"));
@@ -106,7 +98,7 @@ STAGED_RUN(slot_volumes_get_a_warning_only_if_a_task_may_start_without_them)
 STAGED_RUN(slot_volumes_are_not_recovered_beside_a_task_that_may_still_run)
 {
     const int old = begin_with_db(PINNED_VOLUME), next = (old + 1) % 3;
-    declare(GIVES_UP);
+    data_give_up_all();
     succeeds(old, "volume renew shop.db.1");
     pass_time(5000);
     succeeds(old, "move shop.db.1 n%d", next + 1);
@@ -122,7 +114,7 @@ STAGED_RUN(slot_volumes_are_not_recovered_beside_a_task_that_may_still_run)
 static int lose_and_rejoin(bool keeps_volumes)
 {
     const int old = begin_with_db(PLAIN_VOLUME), via = (old + 1) % 3;
-    declare(FAULT);
+    data_permit_failovers();
     machine_cut_power(old);
     within(30, serving("shop.db") == 1);
     succeeds(via, "node rm --yes n%d", old + 1);

@@ -20,7 +20,7 @@
 #ifndef WHERRY_TESTS_SIM_STAGED_STAGE_H
 #define WHERRY_TESTS_SIM_STAGED_STAGE_H
 
-#include "tests/sim/system/guarantees.h"
+#include "tests/sim/system/data.h"
 
 #define PRINTF_LIKE(n) __attribute__((format(printf, n, (n) + 1)))
 

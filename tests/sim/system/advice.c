@@ -26,24 +26,20 @@ static bool find_step(const char *advice, struct step *step)
 
 static void take_advice(const struct step *asked)
 {
-    static struct step steps[STEPS_MAX];
-    static size_t steps_n;
     static const char mark[] = "'wherry ";
     if (!world->machines[asked->machine].powered)
         return;
     struct user_command *status = play_command(asked->machine, "status");
-    struct step *step = &steps[steps_n];
     bool found = false;
-    *step = (struct step){.machine = asked->machine, .waits = true};
+    struct step step = {.machine = asked->machine, .waits = true, .is_blind = true};
     for (char *at = status->output; !found && (at = strstr(at, mark));) {
         at += strlen(mark);
         cleanup_free char *advice = str_printf("%.*s", (int)strcspn(at, "'"), at);
-        found = find_step(advice, step) && step->action->group != INSPECTING;
+        found = find_step(advice, &step) && step.action->group != INSPECTING;
     }
     user_command_free(status);
-    steps_n += found;
     if (found)
-        play_step(step);
+        play_step(&step);
 }
 
 const struct action taking_advice = {.group = INSPECTING, .text = "", .begin = take_advice};

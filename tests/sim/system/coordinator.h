@@ -31,7 +31,7 @@ struct user_command {
     char line[300]; /* as a person would have typed it */
     int64_t dies_ms;
     const struct step *step; /* NULL for those of the coordinator */
-    bool is_child;           /* of a daemon */
+    bool is_child;           /* of a daemon, or a census: no user has typed it */
     bool is_replayed;        /* on real machines */
     bool in_use;
 };
@@ -76,8 +76,8 @@ void children_step(void);
  * the steps there as Compose files and commands. @verbose adds the logs and all output. */
 _Noreturn void play(const struct story *story, FILE *script, bool verbose);
 
-/* Carry @step out, which stays valid until the run ends. */
-void play_step(const struct step *step);
+/* Carry a copy of @drawn out, if that finds an object. */
+void play_step(const struct step *drawn);
 
 /* Print a line of that script. */
 void tell(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
@@ -97,8 +97,11 @@ char *must_succeed(struct user_command *command);
 /* Let @machine join the cluster through @via. */
 void admit_node(int machine, int via);
 
-/* Give the tenant a new token. */
-void admit_tenant(void);
+/* Give the tenant and the user of the web UI new tokens. */
+void create_tokens(void);
+
+/* Return true while any fault goes on. */
+bool faults_are_on(void);
 
 /* Let @ms pass, while faults end that are due. */
 void pass_time(int64_t ms);
@@ -198,6 +201,12 @@ int64_t programs_step(void);
 
 /* Let the program of @box write a file at @path, which is in none of its mounts. */
 void program_write(const struct box *box, const char *path);
+
+/* The same, with @text in place of the container's ID. */
+void program_write_text(const struct box *box, const char *path, const char *text);
+
+/* Let the programs notice now if somebody else has changed their rows. */
+void programs_read(void);
 
 /* Send a request to the program of @box. */
 void program_visit(struct box *box);

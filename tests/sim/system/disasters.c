@@ -3,7 +3,8 @@
 #include "coordinator.h"
 
 #include "base/fs/file.h"
-#include "guarantees.h"
+#include "data.h"
+#include "outage.h"
 
 enum {
     BOOT_MS = 3000,
@@ -19,6 +20,7 @@ static void begin_disaster(const struct step *s)
 {
     settle(s);
     guarantees_on_step(s);
+    outage_begin(s);
 }
 
 static void replace_machine(const struct step *s)
@@ -32,6 +34,7 @@ static void replace_machine(const struct step *s)
     machine_start(s->about.node);
     pass_time(BOOT_MS);
     admit_node(s->about.node, next_node(s));
+    outage_end(s);
     settle(s);
 }
 
@@ -46,6 +49,7 @@ static void roll_back_disk(const struct step *s)
     machine_roll_back_disk(s->about.node);
     data_on_lost_disk(s->about.node);
     machine_start(s->about.node);
+    outage_end(s);
 }
 
 /* --- the whole cluster ------------------------------------------------------------------------ */
@@ -64,6 +68,8 @@ static void lose_cluster(bool with_disks)
     }
     if (with_disks)
         data_on_lost_cluster();
+    else
+        data_on_lost_state();
     pass_time(BOOT_MS);
 }
 
@@ -71,7 +77,7 @@ static void join_others(void)
 {
     for (int machine = 1; machine < NODES; machine++)
         admit_node(machine, 0);
-    admit_tenant();
+    create_tokens();
 }
 
 static bool succeeds(struct user_command *command)
@@ -92,23 +98,13 @@ static void restore_from_file(const struct step *s)
     join_others();
 }
 
-/* @summary has a line for each item, with its method and state. */
-static void note_dumps(char *summary)
-{
-    for (const char *line; (line = strsep(&summary, "\n"));)
-        for (int stack = 0; stack < STACKS; stack++)
-            if (strstr(line, stack_names[stack]) && strstr(line, "  dump  ") &&
-                !strstr(line, "not needed"))
-                data_on_dump_restore(stack);
-}
-
 static void restore_from_target(const struct step *s, bool with_disks)
 {
     settle(s);
+    guarantees_on_step(s);
     if (!file_exists(ROOTS "/server/key"))
         succeeds(play_command(0, "backup target set /server/backups --key-out /server/key"));
     data_on_backup_begun();
-    guarantees_on_step(&(struct step){.action = &(struct action){.effects = CHANGES_ALL}});
     struct user_command *cluster = user_command_run(0, "cluster inspect --format {cluster}");
     cleanup_free char *id = must_succeed(cluster);
     const bool saves_all = s->about.number > 0;
@@ -119,14 +115,11 @@ static void restore_from_target(const struct step *s, bool with_disks)
     }
     if (saves_all)
         data_on_backup_done();
-    guarantees_on_step(s);
     lose_cluster(with_disks);
     free(must_succeed(
         play_command(0, "restore --from /server/backups --key-file /server/key --cluster %s", id)));
     join_others();
-    struct user_command *start = play_command(0, "restore --start --timeout 40s");
-    note_dumps(start->output);
-    user_command_free(start);
+    succeeds(play_command(0, "restore --start --timeout 40s"));
 }
 
 static void restore_on_old_disks(const struct step *s)
@@ -139,17 +132,18 @@ static void restore_on_new_machines(const struct step *s)
     restore_from_target(s, true);
 }
 
-#define ROW(effects, text, begin)                                                                  \
+#define ROW(effects_, text_, begin_)                                                               \
     {                                                                                              \
-        DISASTERS, effects, text, NO_STORAGE, begin, NULL                                          \
+        .group = DISASTERS, .effects = (effects_), .text = (text_), .begin = (begin_)              \
     }
 
+#define NEW_CLUSTER (CHANGES | UPDATES | BACKS_UP)
+
 const struct action disasters[] = {
-    ROW(FAULT | NEW_MACHINE, "<node> will die, and a new machine take its name", replace_machine),
-    ROW(FAULT | OLD_DISK, "the disk of <node> will go back to a snapshot", roll_back_disk),
-    ROW(RESTORED_FROM_FILE | CHANGES_ALL, "all nodes will lose their state", restore_from_file),
-    ROW(RESTORED_ON_OLD_DISKS | CHANGES_ALL, "all nodes will lose their state",
-        restore_on_old_disks),
-    ROW(RESTORED_ON_NEW_DISKS | CHANGES_ALL, "all machines will be lost", restore_on_new_machines),
+    ROW(OUTAGE | LABELS, "<node> will die, and a new machine take its name", replace_machine),
+    ROW(OUTAGE, "the disk of <node> will go back to a snapshot", roll_back_disk),
+    ROW(NEW_CLUSTER, "all nodes will lose their state", restore_from_file),
+    ROW(NEW_CLUSTER, "all nodes will lose their state", restore_on_old_disks),
+    ROW(NEW_CLUSTER, "all machines will be lost", restore_on_new_machines),
     {0},
 };

@@ -10,8 +10,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/ioctl.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -62,6 +64,22 @@ ssize_t pwritev2(int fd, const struct iovec *parts, int n, off_t offset, int fla
 ssize_t pwritev(int fd, const struct iovec *parts, int n, off_t offset)
 {
     return pwritev2(fd, parts, n, offset, 0);
+}
+
+/* A reflink is a copy. */
+int ioctl(int fd, unsigned long request, ...)
+{
+    char block[DISK_BLOCK_BYTES];
+    va_list args;
+    va_start(args, request);
+    const long argument = va_arg(args, long);
+    va_end(args);
+    if (request != FICLONE || !me || !world->has_reflinks)
+        return (int)syscall(SYS_ioctl, fd, request, argument);
+    for (ssize_t at = 0, n; (n = pread((int)argument, block, sizeof(block), at)) != 0; at += n)
+        if (n < 0 || pwrite(fd, block, (size_t)n, at) != n)
+            return -1;
+    return 0;
 }
 
 ssize_t writev(int fd, const struct iovec *parts, int n)

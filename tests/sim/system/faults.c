@@ -2,12 +2,17 @@
 /* What goes wrong for a while. A step's <node> is the victim. */
 #include "guarantees.h"
 
+#include "census.h"
+#include "outage.h"
 #include "shutdown.h"
 
 #include <signal.h>
+#include <sys/param.h>
 
 enum {
     FAILING_PERMILLE = 200,
+    BEHIND_MS = 10000, /* for which a second copy misses writes */
+    AWAY_MAX_MS = 45000,
 };
 
 static struct machine *victim(const struct step *s)
@@ -96,9 +101,36 @@ static void free_disk(const struct step *s)
     replay("fill_disk %d 0", s->about.node + 1);
 }
 
+static const int syncs_ms[REPLICAS_MAX + 1] = {2000, 50, 300, 1000};
+
+static void slow_disk_down(const struct step *s)
+{
+    victim(s)->sync_ms += syncs_ms[s->about.number];
+}
+
+static void speed_disk_up(const struct step *s)
+{
+    victim(s)->sync_ms -= syncs_ms[s->about.number];
+}
+
 static void damage_copies(const struct step *s)
 {
     mirrors_damage(s->about.node);
+}
+
+/* The second copy comes back behind, just when the first one goes. */
+static void fail_in_turn(const struct step *s)
+{
+    const struct volume_info *volume = census_volume(s->about.stack, s->about.service);
+    struct step *second = mem_copy(s, sizeof(*s));
+    if (volume && census_machine(volume->copies.second_node) >= 0)
+        second->about.node = census_machine(volume->copies.second_node);
+    outage_begin(second); /* which keeps it */
+    cut_power(second);
+    pass_time(BEHIND_MS);
+    cut_power(s);
+    start_again(second);
+    outage_end(second);
 }
 
 /* --- the network, and what is beyond it ------------------------------------------------------- */
@@ -159,40 +191,43 @@ static void end_load(const struct step *s)
 
 static void stay_away(const struct step *s)
 {
-    pass_time(s->lasts_ms);
+    pass_time(MIN(s->lasts_ms, AWAY_MAX_MS));
 }
 
-#define ROW(text, begin, end)                                                                      \
+#define ROW(effects_, text_, begin_, end_, ...)                                                    \
     {                                                                                              \
-        FAULTS, FAULT, text, NO_STORAGE, begin, end                                                \
-    }
-
-#define SIMULATED_ROW(text, begin, end)                                                            \
-    {                                                                                              \
-        FAULTS, FAULT | ONLY_SIMULATED, text, NO_STORAGE, begin, end                               \
+        .group = FAULTS, .effects = (effects_), .text = (text_), .begin = (begin_), .end = (end_), \
+        __VA_ARGS__                                                                                \
     }
 
 const struct action faults[] = {
-    ROW("the daemon of <node> is killed", kill_daemon, start_again),
-    ROW("the daemon of <node> is stopped", stop_daemon, start_again),
-    ROW("<node> loses power", cut_power, start_again),
-    ROW("<node> loses power", cut_power, start_again),
-    ROW("<node> is shut down", shut_down, start_again),
-    SIMULATED_ROW("the clock of <node> is ahead", set_clock_forward, set_clock_right),
-    SIMULATED_ROW("the clock of <node> is behind", set_clock_back, set_clock_right),
-    ROW("another program listens on the ports of <stack> on <node>", take_port, free_port),
-    ROW("<node> reboots, and the disk with its volumes is missing", lose_disk, find_disk),
-    ROW("the disk of <node> is full", fill_disk, free_disk),
-    SIMULATED_ROW("the second copies on <node> are damaged", damage_copies, NULL),
-    ROW("<node> is cut off", cut_off, reconnect),
-    ROW("nothing from <node> reaches the next node", cut_one_way, reconnect),
-    ROW("the registry is away", registry_outage_begins, registry_outage_ends),
-    ROW("the backup target is away", target_outage_begins, target_outage_ends),
-    SIMULATED_ROW("the backup target returns damaged data", target_damage_begins,
-                  target_damage_ends),
-    SIMULATED_ROW("some calls to the machine fail", failing_begins, failing_ends),
-    {MANAGING, LOAD | ONLY_SIMULATED, "<stack>.app is under load", NO_STORAGE, begin_load,
-     end_load},
-    {MANAGING, 0, "nobody does anything for a while", NO_STORAGE, stay_away, NULL},
+    ROW(OUTAGE, "the daemon of <node> is killed", kill_daemon, start_again),
+    ROW(OUTAGE | ORDERLY, "the daemon of <node> is stopped", stop_daemon, start_again),
+    ROW(OUTAGE, "<node> loses power", cut_power, start_again),
+    ROW(OUTAGE, "<node> loses power", cut_power, start_again),
+    ROW(OUTAGE | ORDERLY, "<node> is shut down", shut_down, start_again),
+    ROW(ONLY_SIMULATED, "the clock of <node> is ahead", set_clock_forward, set_clock_right),
+    ROW(ONLY_SIMULATED, "the clock of <node> is behind", set_clock_back, set_clock_right),
+    ROW(0, "another program listens on the ports of <stack> on <node>", take_port, free_port),
+    ROW(OUTAGE, "<node> reboots, and the disk with its volumes is missing", lose_disk, find_disk),
+    ROW(OUTAGE, "the disk of <node> is full", fill_disk, free_disk),
+    ROW(OUTAGE | ONLY_SIMULATED, "the disk of <node> is slow", slow_disk_down, speed_disk_up),
+    ROW(ONLY_SIMULATED, "the second copies on <node> are damaged", damage_copies, NULL),
+    ROW(OUTAGE, "<node> is cut off", cut_off, reconnect),
+    ROW(OUTAGE, "<node> is cut off", cut_off, reconnect),
+    ROW(OUTAGE | TWO_NODES, "nothing from <node> reaches the next node", cut_one_way, reconnect),
+    ROW(OUTAGE | ONLY_SIMULATED, "the two copies of <volume> fail in turn, the last on <node>",
+        fail_in_turn, start_again, .needs = TWO_COPIES | ITS_NODE | NO_OUTAGE),
+    ROW(0, "the registry is away", registry_outage_begins, registry_outage_ends),
+    ROW(0, "the backup target is away", target_outage_begins, target_outage_ends),
+    ROW(ONLY_SIMULATED, "the backup target returns damaged data", target_damage_begins,
+        target_damage_ends),
+    ROW(ONLY_SIMULATED, "some calls to the machine fail", failing_begins, failing_ends),
+    {.group = MANAGING,
+     .effects = ONLY_SIMULATED,
+     .text = "<stack>.app is under load",
+     .begin = begin_load,
+     .end = end_load},
+    {.group = MANAGING, .text = "nobody does anything for a while", .begin = stay_away},
     {0},
 };

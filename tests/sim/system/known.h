@@ -2,19 +2,18 @@
 /*
  * known - the violations that today's code has. Any other fails the test suite.
  *
- * An entry covers the findings of its kind that have at least its circumstances. To see one as
- * commands, run "system_test --seed SEED KIND". Delete an entry when its fault is fixed.
+ * Each has a run in staged/known.c that shows it. Delete both when the fault is fixed.
  */
 #ifndef WHERRY_TESTS_SIM_SYSTEM_KNOWN_H
 #define WHERRY_TESTS_SIM_SYSTEM_KNOWN_H
 
-#include "story.h"
-
 static const struct known_violation {
     const char *kind;
-    unsigned circumstances;
-    uint64_t seed;
+    const char *sentence; /* the start of its sentence in docs/reference/guarantees.md */
 } known_violations[] = {
+    {"rollback-stops-halfway", "The rollback of a stack is one change for each service"},
+    {"two-writers-after-rollback", "A rollback can give a service a volume"},
+    {"hides-loss-of-first-task", "If a node is lost just when a replica starts"},
     {0},
 };
 

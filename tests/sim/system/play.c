@@ -3,6 +3,8 @@
 
 #include "base/fs/file.h"
 #include "guarantees.h"
+#include "intent.h"
+#include "outage.h"
 
 #include <inttypes.h>
 #include <signal.h>
@@ -17,20 +19,21 @@ enum {
     REST_MAX_MS = 32000,
     SETTLE_MAX_MS = 400000,
     STOP_MS = 20000,
+    LONG_MS = 60000,
     ROUNDS = 2, /* of wrong calls; sanitizers see more, so real daemons get more */
     REPLAYED_ROUNDS = 12,
 };
 
-const struct action settling = {.text = "", .begin = settle};
+const struct action settling = {.group = INSPECTING, .text = "", .begin = settle};
 
 static FILE *script;
 static bool is_story;
-static char *tenant_token;
+static char *tenant_token, *admin_token;
 
 /* The faults that go on. */
 static struct lasting {
     const struct step *step;
-    int64_t end_ms;
+    int64_t begin_ms, end_ms;
 } lasting[STEPS_MAX];
 static size_t lasting_n;
 
@@ -62,8 +65,9 @@ struct user_command *play_command(int machine, const char *fmt, ...)
 
 static _Noreturn void end_run(void)
 {
+    outcome->counts.lossy_cuts = world->lossy_cuts;
     outcome->trace = world->trace;
-    outcome->simulated_ms = world->now_ms;
+    outcome->counts.simulated_ms = world->now_ms;
     _exit(0);
 }
 
@@ -87,8 +91,10 @@ void admit_node(int machine, int via)
         must_succeed(play_command(machine, "join 10.0.0.%d --token %s --replace", via + 1, token)));
 }
 
-void admit_tenant(void)
+void create_tokens(void)
 {
+    free(admin_token);
+    admin_token = must_succeed(user_command_run(0, "token create -q --role admin"));
     free(tenant_token);
     tenant_token = must_succeed(user_command_run(
         0, "token create -q --role deployer --stack tenant --domain tenant.test tenant"));
@@ -102,9 +108,11 @@ static void form_cluster(void)
     }
     pass_time(BOOT_MS);
     free(must_succeed(user_command_run(0, "init --encrypt off")));
-    for (int machine = 1; machine < NODES; machine++)
+    for (int machine = 1; machine < NODES; machine++) {
         admit_node(machine, 0);
-    admit_tenant();
+        free(must_succeed(user_command_run(0, "node label n%d zone=z1", machine + 1)));
+    }
+    create_tokens();
     pass_time(1000);
 }
 
@@ -120,6 +128,7 @@ static void make_wrong_calls(uint64_t seed)
 
 static void stop_cluster(void)
 {
+    guarantees_end();
     for (int machine = 0; machine < NODES; machine++)
         daemon_signal(machine, SIGTERM);
     pass_time(STOP_MS);
@@ -140,9 +149,17 @@ static int64_t end_faults(int64_t by_ms)
             continue;
         }
         lasting[i].step->action->end(lasting[i].step);
+        outage_end(lasting[i].step);
+        outcome->counts.faults++;
+        outcome->counts.long_faults += world->now_ms - lasting[i].begin_ms > LONG_MS;
         lasting[i] = lasting[--lasting_n];
     }
     return next_ms;
+}
+
+bool faults_are_on(void)
+{
+    return lasting_n > 0;
 }
 
 /* As world_run(), while faults end. The command of a step is freed when it ends. */
@@ -153,6 +170,9 @@ static void run_until(int64_t until_ms, const struct user_command *command)
            (!command || (command->process && command->process->life == life))) {
         const int64_t fault_ms = end_faults(world->now_ms);
         world_run(MIN(until_ms, fault_ms), command);
+        for (size_t i = 0; i < outcome->findings_n && is_story; i++)
+            if (str_equal(outcome->findings[i].kind, "daemon-crashes")) /* it may do so for ever */
+                end_run();
     }
 }
 
@@ -163,8 +183,13 @@ void pass_time(int64_t ms)
 
 void settle(const struct step *step)
 {
-    const int64_t begin_ms = world->now_ms;
+    int64_t begin_ms = world->now_ms;
     (void)step;
+    for (size_t i = 0; i < lasting_n; i++)
+        begin_ms = MAX(begin_ms, lasting[i].step->endures ? lasting[i].end_ms : 0);
+    if (begin_ms > world->now_ms)
+        tell("# %g s pass", (double)(begin_ms - world->now_ms) / 1000);
+    run_until(begin_ms, NULL);
     tell("# all faults end, and the cluster settles");
     end_faults(NEVER);
     while ((commands_are_running() || daemons_are_stopping()) &&
@@ -216,7 +241,8 @@ static void push_file(const struct step *s, const struct buf *text)
     const bool has_branch = s->file.release % 4 != 0;
     cleanup_free char *files =
         str_printf("%s--- .env\nFOR=production\n--- .env.preview\nFOR=preview\n", text->data);
-    free(git_push(stack, NULL, files));
+    cleanup_free char *commit = git_push(stack, NULL, files);
+    guarantees_on_push(&s->file, commit);
     free(git_push(stack, "try/it", has_branch ? files : NULL));
     tell("n%d$ git commit -a -m 'Release %d' && git push origin main %s:try/it", s->machine + 1,
          s->file.release, has_branch ? "main" : "");
@@ -240,8 +266,15 @@ static char *write_file(const struct step *s)
 static struct user_command *start(const struct step *s, const char *directory, const char *text)
 {
     cleanup_buf struct buf arguments = BUF_INIT;
-    if (s->trespasses || (s->about.stack == TENANT && s->action->effects & TENANTS))
+    const bool is_tenant = s->trespasses || s->action->group == TRESPASSING ||
+                           (s->about.stack == TENANT && s->action->effects & TENANTS);
+    if (str_starts(text, "browser ") || s->action->group == TRESPASSING) {
+        const int len = (int)strcspn(text, " ");
+        buf_printf(&arguments, "%.*s %s", len, text, is_tenant ? tenant_token : admin_token);
+        text += len;
+    } else if (is_tenant) {
         buf_printf(&arguments, "-H 10.0.0.%d --token %s ", s->machine + 1, tenant_token);
+    }
     placeholders_fill(text, &s->about, &arguments);
     struct user_command *c = user_command_start(s->machine, directory, arguments.data);
     tell("%s", c->line);
@@ -252,7 +285,9 @@ static void run_command(const struct step *s)
 {
     cleanup_free char *directory = s->action->effects & WITH_FILE ? write_file(s) : str_copy("/");
     if (s->plans) {
-        struct user_command *plan = start(s, directory, "plan --adopt --prune");
+        struct user_command *plan =
+            start(s, directory,
+                  strstr(s->action->text, "--prune") ? PLAN_ARGUMENTS " --prune" : PLAN_ARGUMENTS);
         run_until(NEVER, plan);
         guarantees_on_plan(s, plan);
         user_command_free(plan);
@@ -279,16 +314,25 @@ static void begin_fault(const struct step *s)
         tell("# %s for %g s", text.data, s->lasts_ms / 1000.0);
     else if (text.len > 0)
         tell("# %s", text.data);
+    if (s->action->end)
+        outage_begin(s);
     s->action->begin(s);
     if (s->action->end)
-        lasting[lasting_n++] = (struct lasting){s, world->now_ms + s->lasts_ms};
+        lasting[lasting_n++] = (struct lasting){s, world->now_ms, world->now_ms + s->lasts_ms};
+    else
+        permit_end(s, world->now_ms);
 }
 
-void play_step(const struct step *s)
+void play_step(const struct step *drawn)
 {
-    if (!s->action->begin && !world->machines[s->machine].powered)
+    static struct step played[2 * STEPS_MAX];
+    struct step *s = &played[outcome->counts.operations];
+    *s = *drawn;
+    if (s->action->group != INSPECTING)
+        guarantees_look(false);
+    if (!intent_choose(s) || (!s->action->begin && !world->machines[s->machine].powered))
         return;
-    outcome->operations++;
+    outcome->counts.operations++;
     if (s->action->group != DISASTERS)
         guarantees_on_step(s);
     if (s->action->begin)
@@ -307,6 +351,9 @@ void play(const struct story *story, FILE *to, bool verbose)
     is_story = true;
     machines_create(NODES);
     form_cluster();
+    world->has_reflinks = story->has_reflinks;
+    for (int machine = 0; machine < NODES; machine++)
+        world->machines[machine].sync_ms = story->sync_ms;
     script = to;
     for (size_t i = 0; i < story->n; i++)
         play_step(&story->steps[i]);

@@ -2,6 +2,7 @@
 #include "coordinator.h"
 
 #include "base/fs/file.h"
+#include "census.h"
 #include "guarantees.h"
 
 #include <fcntl.h>
@@ -37,6 +38,7 @@ static const struct pseudo_command {
     {"docker ", docker_main, true},
     {"wrong-calls ", wrong_calls_main, true},
     {"browser ", browser_main, false},
+    {"census", census_main, false},
     {"tenant-calls ", tenant_calls_main, false},
 };
 
@@ -310,11 +312,11 @@ struct user_command *user_command_start(int machine, const char *directory, cons
     while (c->in_use)
         check(++c < typed + ARRAY_SIZE(typed));
     *c = (struct user_command){.process = free_place(), .dies_ms = NEVER, .in_use = true};
-    c->is_child = str_equal(arguments, CHILD_ARGUMENTS);
+    c->is_child = str_equal(arguments, CHILD_ARGUMENTS) || str_starts(arguments, "census");
     describe(c, machine, arguments);
     cleanup_free char *output = output_path(c->process);
     command_of[c->process - world->processes] = c;
-    outcome->commands++;
+    outcome->counts.commands += !c->is_child;
     const struct pseudo_command *pseudo = pseudo_command_of(arguments);
     c->is_replayed = pseudo ? pseudo->is_replayed : !c->is_child;
     if (c->is_replayed)

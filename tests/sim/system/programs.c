@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A program reads the file "rows" in its mount when it starts, and then appends numbered
- * rows to it. Like a bind mount, it keeps the directory that it started with.
+ * A program reads the file "rows" in its mount when it starts or somebody else has changed it,
+ * and appends numbered rows to it. Like a bind mount, it keeps the directory that it started with.
  */
 #include "coordinator.h"
 
 #include "base/fs/file.h"
-#include "guarantees.h"
+#include "data.h"
 #include "runtime/container/container.h"
 
 #include <fcntl.h>
@@ -26,6 +26,7 @@ void (*programs_on_start)(struct box *box);
 void (*programs_on_change)(void);
 
 static bool loaded[STACKS][SERVICES];
+static off_t sizes[BOXES]; /* of the rows, as each program has left them */
 
 static void unmount(struct box *b)
 {
@@ -51,11 +52,16 @@ static void end(struct box *b, int exit_code)
 
 void program_write(const struct box *box, const char *path)
 {
+    program_write_text(box, path, box->id);
+}
+
+void program_write_text(const struct box *box, const char *path, const char *text)
+{
     cleanup_free char *in_layer = str_printf(DATA_DIR "/containers/%s/upper%s", box->id, path);
     cleanup_free char *file = machine_path(box->machine, in_layer);
     cleanup_free char *directory = str_printf("%.*s", (int)(strrchr(file, '/') - file), file);
     check(file_mkdirs(directory, 0755, NULL) == 0);
-    check(file_write_fast(file, box->id, strlen(box->id), 0644, NULL) == 0);
+    check(file_write_fast(file, text, strlen(text), 0644, NULL) == 0);
 }
 
 static void hoard(struct box *b)
@@ -71,6 +77,30 @@ static void hoard(struct box *b)
     b->cpu_ms++;
 }
 
+static void read_own_rows(const struct box *b, bool at_start)
+{
+    cleanup_free char *file = str_printf("/proc/self/fd/%d/rows", b->mount.fd);
+    cleanup_buf struct buf rows = BUF_INIT;
+    file_read(file, ROWS_MAX, &rows, NULL);
+    sizes[b - world->boxes] = (off_t)rows.len;
+    data_on_read(b, str_or_empty(rows.data), at_start);
+}
+
+static void notice_changed_rows(const struct box *b)
+{
+    struct stat st = {0};
+    fstatat(b->mount.fd, "rows", &st, 0);
+    if (st.st_size != sizes[b - world->boxes])
+        read_own_rows(b, false);
+}
+
+void programs_read(void)
+{
+    for (const struct box *b = world->boxes; b < world->boxes + world->boxes_n; b++)
+        if (*b->id && b->serves && !b->paused && *b->mount.source)
+            notice_changed_rows(b);
+}
+
 static void begin(struct box *b)
 {
     b->fresh = false;
@@ -82,11 +112,8 @@ static void begin(struct box *b)
     if (!*b->mount.source)
         return;
     cleanup_free char *path = machine_path(b->machine, b->mount.source);
-    cleanup_free char *file = str_printf("%s/rows", path);
-    cleanup_buf struct buf rows = BUF_INIT;
     b->mount.fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
-    file_read(file, ROWS_MAX, &rows, NULL);
-    data_on_start(b, str_or_empty(rows.data));
+    read_own_rows(b, true);
 }
 
 static void write_row(const struct box *b)
@@ -96,12 +123,14 @@ static void write_row(const struct box *b)
         return;
     cleanup_close int fd =
         openat(b->mount.fd, "rows", O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
+    notice_changed_rows(b);
     if (fd < 0)
         return;
     /* The daemon watches an empty directory for its first file. */
     world->processes[b->machine].poked |= lseek(fd, 0, SEEK_END) == 0;
     const char *row = data_next_row(b);
     check(write(fd, row, strlen(row)) > 0);
+    sizes[b - world->boxes] += (off_t)strlen(row);
     const int64_t wall_ms = EPOCH_MS + world->now_ms + world->machines[b->machine].skew_ms;
     const struct timespec written = {wall_ms / 1000, wall_ms % 1000 * 1000000};
     check(futimens(fd, (struct timespec[]){written, written}) == 0);
@@ -150,6 +179,8 @@ static int64_t step_box(struct box *b)
         violation("two-writers-memory",
                   "%s goes on although its memory has run in another container", b->does.service);
     const bool fenced = b->deadline_ms && b->deadline_ms <= world->now_ms;
+    if (b->signal == SIGTERM && !fenced && b->serves && *b->mount.source && !b->was_copied)
+        write_row(b); /* as a database does when it shuts down */
     if (fenced || b->signal == SIGKILL)
         end(b, 128 + SIGKILL);
     else if (b->signal == SIGTERM && !b->does.ignores_signals)

@@ -2,7 +2,8 @@
 #include "stacks.h"
 
 const char *const stack_names[STACKS] = {"shop", "wiki", "tenant"};
-const char *const service_names[SERVICES] = {"db", "migrate", "app", "worker", "job", "sidecar"};
+const char *const service_names[SERVICES] = {"db",   "migrate", "app",    "worker",
+                                             "heir", "job",     "sidecar"};
 const char *const storage_targets[STORAGE_KINDS] = {
     "", "/named", "/host", "/anonymous", "/pinned", "/shared", "/per-replica", "/project"};
 
@@ -24,7 +25,7 @@ enum {
     MOVABLE = 1 << 3, /* its storage lets it start elsewhere */
     WITH_PORT = 1 << 4,
     NOT_AUTOSCALED = 1 << 5,
-    NOT_GLOBAL = 1 << 6,
+    NOT_SINGLE = 1 << 6,
     JOBS = 1 << 7, /* only the job */
 };
 
@@ -39,13 +40,16 @@ static const struct feature_row {
     [HEALTH_CHECK] = {50, 0, SERVICE,
                       "healthcheck: {test: [CMD, ready], interval: 3s, start_period: 15s}", NULL},
     [PUBLISHES] = {55, ADMIN, SERVICE, "ports: [\"<port>:80\"]", NULL},
-    [DEAF] = {15, 0, SERVICE, "stop_grace_period: 5s", NULL},
+    [DEAF] = {25, 0, SERVICE, "stop_grace_period: 5s", NULL},
     [AUTOSCALES] = {50, STATELESS, WHERRY,
                     "autoscale: {max: 3, cpu: 50, up-delay: 2s, down-delay: 8s, warm-up: 1s}",
                     NULL},
     [DUMPS] = {40, WITH_DATA, WHERRY, "backup: {dump: [dump], restore: [load]}", NULL},
     [START_FIRST] = {70, STATELESS, UPDATE, "order: start-first", NULL},
-    [GLOBAL] = {12, STATELESS | NOT_AUTOSCALED, DEPLOY, "mode: global", NULL},
+    [WRITES_LAYER] = {30, NOT_AUTOSCALED, SERVICE, "labels: {writes: outside-volumes}", NULL},
+    [SINGLE] = {40, NOT_AUTOSCALED, WHERRY, "single: true", NULL},
+    [GLOBAL] = {12, STATELESS | NOT_SINGLE | NOT_AUTOSCALED, DEPLOY, "mode: global", NULL},
+    {60, STATELESS, UPDATE, "order: stop-first", NULL},
     {30, MOVABLE, WHERRY, "failover: 10s", NULL},
     {25, 0, UPDATE, "failure_action: rollback", NULL},
     {15, 0, UPDATE, "failure_action: continue", NULL},
@@ -55,13 +59,12 @@ static const struct feature_row {
     {25, 0, DEPLOY, "restart_policy: {condition: on-failure, max_attempts: 2}", NULL},
     {35, 0, DEPLOY, "resources: {reservations: {memory: 3g}}", NULL},
     {35, 0, DEPLOY, "resources: {limits: {memory: 256m, cpus: \"1\", pids: 50}}", NULL},
-    {5, ADMIN, DEPLOY, "resources: {reservations: {devices: [{capabilities: [gpu], count: 1}]}}",
+    {3, ADMIN, DEPLOY, "resources: {reservations: {devices: [{capabilities: [gpu], count: 1}]}}",
      NULL},
     {25, 0, PLACEMENT, "constraints: [node.labels.zone == z1]", NULL},
     {25, 0, PLACEMENT, "constraints: [node.hostname != n1]", NULL},
     {30, 0, PLACEMENT, "preferences: [{spread: node.labels.zone}]", NULL},
     {30, 0, PLACEMENT, "max_replicas_per_node: 1", NULL},
-    {30, NOT_GLOBAL, WHERRY, "single: true", NULL},
     {20, 0, WHERRY, "rebalance: false", NULL},
     {20, 0, WHERRY, "rebalance: true", NULL},
     {20, 0, WHERRY, "on-unhealthy: keep", NULL},
@@ -88,7 +91,7 @@ static const struct feature_row {
     {35, 0, SERVICE, "secrets: [password]", "secrets: {password: {x-wherry: {generate: 16}}}"},
     {35, 0, SERVICE, "networks: [default, back]",
      "networks: {back: {enable_ipv6: true, internal: true}}"},
-    {70, JOBS, WHERRY, "schedule: \"@every 30s\"", NULL},
+    {90, JOBS, WHERRY, "schedule: \"@every 30s\"", NULL},
     {30, JOBS, WHERRY, "concurrency: replace", NULL},
     {30, JOBS, WHERRY, "deadline: 10s", NULL},
     {30, JOBS, WHERRY, "history: 2", NULL},
@@ -134,7 +137,7 @@ static bool has_key_of(const struct service_file *s, const struct feature_row *r
 bool service_file_has(const struct service_file *service, const char *text)
 {
     for (int i = 0; i < features_n; i++)
-        if (service->features & FEATURE(i) && str_equal(features[i].text, text))
+        if (service->features & FEATURE(i) && str_starts(features[i].text, text))
             return true;
     return false;
 }
@@ -148,8 +151,9 @@ int feature_percent(const struct stack_file *file, int role, int feature)
                         (s->storage == ANONYMOUS || s->storage == SHARED ? MOVABLE : 0) |
                         (s->features & FEATURE(PUBLISHES) ? WITH_PORT : 0) |
                         (s->features & FEATURE(AUTOSCALES) ? 0 : NOT_AUTOSCALED) |
-                        (s->features & FEATURE(GLOBAL) ? 0 : NOT_GLOBAL);
-    if (role == MIGRATE || role == SIDECAR || has_key_of(s, row))
+                        (s->features & FEATURE(SINGLE) ? 0 : NOT_SINGLE);
+    if (role == MIGRATE || role == SIDECAR || has_key_of(s, row) ||
+        (str_starts(row->text, "concurrency:") && !service_file_has(s, "schedule:")))
         return 0;
     return (role == JOB ? row->only == JOBS : (row->only & ~is) == 0) ? row->percent : 0;
 }
@@ -159,6 +163,20 @@ int feature_percent(const struct stack_file *file, int role, int feature)
 int stack_port(int stack, int service)
 {
     return 8000 + 10 * stack + service;
+}
+
+const char *role_title(int stack, int role)
+{
+    static char titles[STACKS][SERVICES][24];
+    if (!*titles[stack][role])
+        snprintf(titles[stack][role], sizeof(titles[0][0]), "%s.%s", stack_names[stack],
+                 service_names[role]);
+    return titles[stack][role];
+}
+
+int data_role(int role)
+{
+    return role == HEIR ? DB : role;
 }
 
 bool service_parse(const char *name, int *ret_stack, int *ret_service)
@@ -186,7 +204,13 @@ static void fill_one(const char *at, const struct placeholders *v, struct buf *o
     else if (str_starts(at, "<service>"))
         buf_printf(out, "%s.%s", stack, name);
     else if (str_starts(at, "<volume>"))
-        buf_printf(out, "%s_%s", stack, name);
+        buf_printf(out, "%s_%s", stack, service_names[data_role(v->service)]);
+    else if (str_starts(at, "<data>"))
+        buf_puts(out, service_names[data_role(v->service)]);
+    else if (str_starts(at, "<tasks>"))
+        buf_printf(out, "%d", 3 + v->number);
+    else if (str_starts(at, "<mib>"))
+        buf_printf(out, "%d", 512 << v->number);
     else if (str_starts(at, "<port>"))
         buf_printf(out, "%d", stack_port(v->stack, v->service));
     else if (str_starts(at, "<node>"))
@@ -202,6 +226,13 @@ void placeholders_fill(const char *text, const struct placeholders *values, stru
         fill_one(at, values, out);
     }
     buf_puts(out, text);
+}
+
+char *placeholders_text(const char *text, const struct placeholders *values)
+{
+    struct buf out = BUF_INIT;
+    placeholders_fill(text, values, &out);
+    return buf_take(&out);
 }
 
 /* --- the text --------------------------------------------------------------------------------- */
@@ -240,6 +271,8 @@ static void add_environment(struct draft *d, const struct service_file *s, int r
         s->starts_ms);
     if (s->features & FEATURE(PUBLISHES))
         buf_puts(&text, ", PORT: 80");
+    if (role == APP)
+        buf_puts(&text, ", FOR: \"${FOR:-}\"");
     if (s->needs >= 0)
         buf_printf(&text, ", NEEDS: <stack>.%s", service_names[s->needs]);
     buf_printf(&text, ", DOES: %s%s%s%s}",
@@ -254,8 +287,8 @@ static void add_environment(struct draft *d, const struct service_file *s, int r
 
 static void add_storage(struct draft *d, enum storage_kind kind)
 {
-    static const char *const sources[STORAGE_KINDS] = {[NAMED] = "<name>:",
-                                                       [SHARED] = "<name>:",
+    static const char *const sources[STORAGE_KINDS] = {[NAMED] = "<data>:",
+                                                       [SHARED] = "<data>:",
                                                        [PER_REPLICA] = "<name>:",
                                                        [HOST_PATH] = "/srv/<volume>:",
                                                        [PROJECT] = "./<name>:"};
@@ -289,7 +322,7 @@ static void add_role(struct draft *d, const struct service_file *s, int role)
 static void write_service(const struct stack_file *file, int role, struct buf *out)
 {
     const struct service_file *s = &file->services[role];
-    struct draft d = {.values = {.stack = file->stack, .service = role, .number = file->release}};
+    struct draft d = {.values = {.stack = file->stack, .service = role, .number = s->release}};
     add(&d, SERVICE, "image: example/<name>:<n>");
     add_environment(&d, s, role);
     add_storage(&d, s->storage);
@@ -311,7 +344,7 @@ static void write_volumes(const struct stack_file *file, struct buf *out)
     const char *heading = "volumes:\n";
     for (int role = 0; role < SERVICES; role++) {
         const struct service_file *s = &file->services[role];
-        const char *name = service_names[role];
+        const char *name = service_names[data_role(role)];
         if (!s->present ||
             (s->storage != NAMED && s->storage != SHARED && s->storage != PER_REPLICA))
             continue;
@@ -324,6 +357,8 @@ static void write_volumes(const struct stack_file *file, struct buf *out)
             buf_puts(out, "{x-wherry: {per-replica: true}}\n");
         else if (s->copies)
             buf_printf(out, "{x-wherry: {copies: %d}}\n", s->copies);
+        else if (s->names_volume)
+            buf_printf(out, "{name: %s_%s}\n", stack_names[file->stack], name);
         else
             buf_puts(out, "{}\n");
     }

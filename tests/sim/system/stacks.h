@@ -19,6 +19,7 @@ enum service_role {
     MIGRATE,
     APP,
     WORKER,
+    HEIR, /* in some releases, it has the storage of DB instead */
     JOB,
     SIDECAR,
     SERVICES
@@ -50,6 +51,8 @@ enum feature {
     AUTOSCALES,
     DUMPS,
     START_FIRST,
+    WRITES_LAYER,
+    SINGLE,
     GLOBAL
 };
 
@@ -59,7 +62,9 @@ enum feature {
 
 struct service_file {
     bool present;
-    bool renamed; /* its name in the file ends with RENAMED */
+    int release;       /* of the file in which it last got a new image */
+    bool names_volume; /* with "name:" */
+    bool renamed;      /* its name in the file ends with RENAMED */
     enum storage_kind storage;
     enum defect defect;
     int copies; /* of a named volume; 0: the file does not say */
@@ -72,8 +77,9 @@ struct service_file {
 /* One version of a stack's Compose file. */
 struct stack_file {
     int stack;
-    int release; /* of all its services */
-    int guess;   /* if not 0, the file has nothing but a try at what the tenant must not get */
+    int release;
+    bool is_pushed; /* git deploys it, with variables of its own */
+    int guess;      /* if not 0, the file has nothing but a try at what the tenant must not get */
     struct service_file services[SERVICES];
 };
 
@@ -92,7 +98,7 @@ bool storage_is_per_slot(enum storage_kind kind);
 /* The chance in percent that @role of @file gets @feature; 0 if it cannot have it. */
 int feature_percent(const struct stack_file *file, int role, int feature);
 
-/* True if @service has the feature with this @text. */
+/* True if @service has a feature that begins with @text. */
 bool service_file_has(const struct service_file *service, const char *text);
 
 /* The port that @service of @stack publishes, if it does. */
@@ -101,18 +107,27 @@ int stack_port(int stack, int service);
 /* Append the text of @file to @out. */
 void stack_write(const struct stack_file *file, struct buf *out);
 
+/* Return "STACK.SERVICE", which stays valid. */
+const char *role_title(int stack, int role);
+
+/* Return the role after which the storage of @role is named. */
+int data_role(int role);
+
 /* Split "STACK.SERVICE". Returns false if it is none of ours. */
 bool service_parse(const char *name, int *ret_stack, int *ret_service);
 
 /* What the placeholders of a text stand for. */
 struct placeholders {
     int stack;   /* <stack> */
-    int service; /* <name>, and with the stack <service>, <volume> and <port> */
+    int service; /* <name> and <data>, and with the stack <service>, <volume> and <port> */
     int node;    /* <node> */
-    int number;  /* <n> */
+    int number;  /* <n>; <tasks> and <mib> are quotas that grow with it */
 };
 
 /* Append @text to @out, with its placeholders filled in. */
 void placeholders_fill(const char *text, const struct placeholders *values, struct buf *out);
+
+/* Return @text with its placeholders filled in. The caller frees it. */
+char *placeholders_text(const char *text, const struct placeholders *values);
 
 #endif

@@ -7,9 +7,11 @@
 
 #include "world.h"
 
+#include <sys/param.h>
+
 enum {
     STEPS = 60,
-    ACTIONS_MAX = 40, /* of a group */
+    ACTIONS_MAX = 48, /* of a group */
 };
 
 struct author {
@@ -17,11 +19,12 @@ struct author {
     struct story *story;
     const struct action *actions[GROUPS][ACTIONS_MAX]; /* those that this story uses */
     int actions_n[GROUPS];
-    int stack, node; /* of the last step */
-    bool prepared[GROUPS];
+    int stack;                  /* of the last step */
+    const struct action *later; /* that is to come soon, or NULL */
+    bool has_heir[STACKS];
     bool uses_storage[STORAGE_KINDS];
     uint64_t uses_features;
-    int defect_percent, dying_percent, hasty_percent, copies_percent;
+    int defect_percent, dying_percent, hasty_percent, copies_percent, heir_percent;
     struct stack_file files[STACKS]; /* the latest; release 0: none yet */
     int stacks_n;
 };
@@ -58,12 +61,18 @@ static void draw_feature(struct author *a, struct stack_file *file, int role, in
 static void draw_service(struct author *a, struct stack_file *file, int role)
 {
     static const int present_percent[SERVICES] = {
-        [DB] = 75, [MIGRATE] = 25, [APP] = 100, [WORKER] = 40, [JOB] = 20, [SIDECAR] = 10};
+        [DB] = 75, [MIGRATE] = 25, [APP] = 100, [WORKER] = 40, [JOB] = 5, [SIDECAR] = 10};
     static const int storage_percent[SERVICES] = {[DB] = 100, [APP] = 25, [WORKER] = 50};
     static const int starts_ms[] = {100, 100, 100, 1500, 1500, 8000};
     struct service_file *s = &file->services[role];
     *s = (struct service_file){.present = chance(a, present_percent[role]), .needs = -1};
     s->starts_ms = starts_ms[below(a, ARRAY_SIZE(starts_ms))];
+    if (role == JOB && a->actions_n[JOBS] > 0)
+        s->present = true;
+    if (role == JOB && chance(a, 60))
+        s->starts_ms = 12000;
+    s->release = file->release;
+    s->names_volume = chance(a, 60);
     s->storage = chance(a, storage_percent[role]) ? draw_storage(a, file->stack) : NO_STORAGE;
     s->copies = s->storage == NAMED && chance(a, a->copies_percent) ? 2 : 0;
     s->replicas = 1;
@@ -84,159 +93,320 @@ static void draw_first_file(struct author *a, struct stack_file *file)
         file->services[APP].needs = DB;
 }
 
-/* Most features come and go, and so do copies and the worker. */
+/* Most features come and go, and so does the worker. */
 static void draw_changes(struct author *a, struct stack_file *file)
 {
     const int role = below(a, SERVICES), feature = GLOBAL + 1 + below(a, features_n - GLOBAL - 1);
-    struct service_file *s = &file->services[role];
+    struct service_file *s = &file->services[role], *worker = &file->services[WORKER];
+    const enum storage_kind storage = file->services[DB].storage;
     draw_feature(a, file, role, PUBLISHES);
     if (s->features & FEATURE(feature))
         s->features &= ~FEATURE(feature);
     else
         draw_feature(a, file, role, feature);
-    if (file->services[DB].storage == NAMED && chance(a, a->copies_percent / 4))
-        file->services[DB].copies = file->services[DB].copies == 2 ? 1 : 2;
-    file->services[WORKER].present ^= chance(a, 10);
-    /* The volumes of a slot go by the name of their service. */
-    file->services[WORKER].renamed ^=
-        !storage_is_per_slot(file->services[WORKER].storage) && chance(a, 25);
+    s->release = file->release;
+    if (chance(a, 35)) {
+        worker->release = file->release;
+        worker->present ^= chance(a, 40);
+        /* The volumes of a slot go by the name of their service. Without storage, both names could
+         * run at once. */
+        worker->renamed ^=
+            worker->storage && !storage_is_per_slot(worker->storage) && chance(a, 60);
+    }
+    if ((storage == NAMED || storage == HOST_PATH || storage == SHARED) &&
+        chance(a, a->heir_percent)) {
+        a->has_heir[file->stack] ^= true;
+        file->services[DB].release = file->release;
+    }
+    for (s = file->services; s < file->services + SERVICES; s++)
+        if (s->defect != WORKS || chance(a, 60))
+            s->release = file->release;
+}
+
+/* These changes need no new image. */
+static void draw_numbers(struct author *a, struct stack_file *file)
+{
+    struct service_file *db = &file->services[DB], *app = &file->services[APP];
+    if (db->storage == NAMED && chance(a, a->copies_percent / 3))
+        db->copies = db->copies == 2 ? 1 : 2;
+    if (!app->storage && chance(a, 20))
+        app->replicas = 1 + below(a, REPLICAS_MAX);
+}
+
+static void draw_defect(struct author *a, struct stack_file *file)
+{
+    struct service_file *victim = &file->services[chance(a, 50) ? APP : below(a, SIDECAR)];
+    if (file->services[JOB].present && chance(a, 25))
+        victim = &file->services[JOB];
+    for (struct service_file *s = file->services; s < file->services + SERVICES; s++)
+        s->defect = s->release == file->release ? WORKS : s->defect;
+    if (victim->release == file->release &&
+        chance(a, file->release > 1 ? a->defect_percent : a->defect_percent / 5))
+        victim->defect =
+            victim->features & FEATURE(HEALTH_CHECK) && chance(a, 30) ? HANGS : CRASHES;
+}
+
+static struct stack_file with_heir(struct stack_file file)
+{
+    struct service_file *db = &file.services[DB];
+    file.services[HEIR] = *db;
+    db->storage = NO_STORAGE;
+    db->copies = 0;
+    db->features &= FEATURE(HEALTH_CHECK) | FEATURE(PUBLISHES) | FEATURE(DEAF);
+    return file;
 }
 
 static struct stack_file draw_next_file(struct author *a, int stack)
 {
     struct stack_file *file = &a->files[stack];
+    struct service_file *services = file->services;
     file->stack = stack;
     if (file->release++ == 0)
         draw_first_file(a, file);
-    else
+    else if (chance(a, 88))
         draw_changes(a, file);
-    file->guess = stack == TENANT && chance(a, 30) ? 1 + below(a, guesses_n - 1) : 0;
+    if (file->release > 1)
+        draw_numbers(a, file);
     for (int role = 0; role < SERVICES; role++)
-        file->services[role].defect = WORKS;
-    struct service_file *victim = &file->services[chance(a, 50) ? APP : below(a, SIDECAR)];
-    if (file->release > 1 && chance(a, a->defect_percent))
-        victim->defect =
-            victim->features & FEATURE(HEALTH_CHECK) && chance(a, 40) ? HANGS : CRASHES;
-    return *file;
+        if (service_file_has(&services[role], "configs:")) /* its text has the file's release */
+            services[role].release = file->release;
+    services[APP].release = services[MIGRATE].release = services[SIDECAR].release =
+        MAX(services[APP].release, services[MIGRATE].present ? services[MIGRATE].release : 0);
+    file->guess = stack == TENANT && chance(a, 30) ? 1 + below(a, guesses_n - 1) : 0;
+    draw_defect(a, file);
+    return a->has_heir[stack] ? with_heir(*file) : *file;
 }
 
 /* --- steps ------------------------------------------------------------------------------------ */
 
-/* One of @file that has @storage if there is one, and otherwise any that keeps running. */
-static int draw_role(struct author *a, const struct stack_file *file, enum storage_kind storage)
+bool step_names_service(const struct step *step)
 {
-    int role;
-    for (role = 0; storage != NO_STORAGE && role < SERVICES; role++)
-        if (file->services[role].present && file->services[role].storage == storage)
-            return role;
-    if (file->release == 0)
-        return APP;
-    do
-        role = below(a, JOB);
-    while (!file->services[role].present || role == MIGRATE);
-    return role;
+    const char *text = step->action->text;
+    return strstr(text, "<service>") || strstr(text, "<volume>") || strstr(text, "<name>");
 }
 
-static bool names_a_stack(const char *text)
+static bool names_stack(const struct step *step)
 {
-    return strstr(text, "<stack>") || strstr(text, "<service>") || strstr(text, "<volume>");
+    return step_names_service(step) || strstr(step->action->text, "<stack>") ||
+           step->action->effects & WITH_FILE;
 }
 
-static void add_step(struct author *a, const struct action *action, int stack)
+bool step_concerns(const struct step *step, int stack, int role)
 {
-    static const int lasts_ms[] = {300, 2000, 6000, 6000, 15000, 45000};
+    if (!step_names_service(step))
+        return !names_stack(step) || step->about.stack == stack;
+    return step->about.stack == stack && (strstr(step->action->text, "<volume>")
+                                              ? data_role(role) == data_role(step->about.service)
+                                              : role == step->about.service);
+}
+
+#define ONE_OF(a, array) ((array)[below(a, ARRAY_SIZE(array))])
+
+/* Most faults strike where they matter, and one at a time. */
+static void draw_fault(struct author *a, struct step *step)
+{
+    static const int lasts_ms[] = {300,   300,   2000,  6000,  6000,  6000, 15000,
+                                   15000, 25000, 25000, 45000, 80000, 80000};
+    static const unsigned victims[] = {0, ITS_NODE, ITS_NODE, ITS_NODE, THE_LEADER};
+    step->lasts_ms = chance(a, 4) ? FAULT_MAX_MS : ONE_OF(a, lasts_ms);
+    step->endures = chance(a, 70);
+    if (step->action->group == FAULTS && strstr(step->action->text, "<node>"))
+        step->needs = ONE_OF(a, victims) | (chance(a, 70) ? NO_OUTAGE : 0);
+}
+
+static struct step *add_step(struct author *a, const struct action *action)
+{
     static const int pauses_ms[] = {0, 0, 50, 50, 500, 3000};
-    static const int dies_ms[] = {5, 50, 300, 700, 1500, 4000};
-    const struct stack_file *file = &a->files[stack];
+    static const int dies_ms[] = {5, 25, 50, 300, 700, 1500, 4000};
+    static const int roles[] = {DB, DB, APP, APP, WORKER};
     struct step *step = &a->story->steps[a->story->n++];
-    *step = (struct step){.action = action, .machine = below(a, NODES), .about.stack = stack};
+    check(a->story->n <= STEPS_MAX);
+    *step = (struct step){.action = action, .machine = below(a, NODES), .about.stack = a->stack};
     if (action->effects & WITH_FILE)
-        step->file = draw_next_file(a, stack);
-    step->about.service = draw_role(a, file, action->needs);
-    step->about.node = a->node = chance(a, 50) ? a->node : below(a, NODES);
-    const enum storage_kind storage = file->services[step->about.service].storage;
-    /* More replicas would share their storage, because they were asked to. */
-    step->about.number = below(a, !storage || storage_is_per_slot(storage) ? REPLICAS_MAX + 1 : 2);
-    step->lasts_ms = lasts_ms[below(a, ARRAY_SIZE(lasts_ms))];
-    step->pause_ms = pauses_ms[below(a, ARRAY_SIZE(pauses_ms))];
-    step->waits = !chance(a, a->hasty_percent) || action->effects & PREPARES;
-    step->dies_ms = chance(a, a->dying_percent) && !(action->effects & PREPARES)
-                        ? dies_ms[below(a, ARRAY_SIZE(dies_ms))]
-                        : 0;
-    step->plans = action->group == DEPLOYING && chance(a, 40);
-    step->trespasses = stack != TENANT && !action->begin && !(action->effects & WITH_FILE) &&
-                       names_a_stack(action->text) && chance(a, 4);
+        step->file = draw_next_file(a, a->stack);
+    step->file.is_pushed = action->group == GIT;
+    step->about.service = action->needs & A_JOB ? JOB : ONE_OF(a, roles);
+    step->about.node = below(a, NODES);
+    step->about.number = below(a, REPLICAS_MAX + 1) ?: below(a, REPLICAS_MAX + 1);
+    step->is_blind = chance(a, 10);
+    step->follows = chance(a, 40);
+    draw_fault(a, step);
+    step->pause_ms = ONE_OF(a, pauses_ms);
+    step->waits = !chance(a, a->hasty_percent);
+    step->dies_ms = chance(a, a->dying_percent) ? ONE_OF(a, dies_ms) : 0;
+    step->dies_ms =
+        action->effects & ROLLS_BACK && chance(a, 12) ? 20 + below(a, 30) : step->dies_ms;
+    step->plans = action->group == DEPLOYING && action->effects & WITH_FILE && chance(a, 50);
+    step->trespasses = a->stack != TENANT && !action->begin && !(action->effects & WITH_FILE) &&
+                       names_stack(step) && chance(a, 4);
+    return step;
+}
+
+static const struct action *draw_from(struct author *a, enum group group)
+{
+    return a->actions_n[group] > 0 ? a->actions[group][below(a, a->actions_n[group])] : NULL;
 }
 
 static const struct action *draw_action(struct author *a)
 {
     static const int weights[GROUPS] = {
-        [DEPLOYING] = 50,   [MANAGING] = 90, [INSPECTING] = 70, [NODE_CARE] = 70,
-        [VOLUME_CARE] = 70, [BACKUPS] = 90,  [ONE_OFFS] = 70,   [SETTINGS] = 100,
-        [GIT] = 70,         [FAULTS] = 70,   [DISASTERS] = 10};
-    if (chance(a, 10))
+        [DEPLOYING] = 35,    [MANAGING] = 100, [INSPECTING] = 40,  [NODE_CARE] = 50,
+        [VOLUME_CARE] = 100, [BACKUPS] = 90,   [ONE_OFFS] = 70,    [SETTINGS] = 90,
+        [GIT] = 50,          [JOBS] = 50,      [TRESPASSING] = 15, [FAULTS] = 70,
+        [DISASTERS] = 10};
+    if (chance(a, 14))
         return &settling;
     if (chance(a, 4))
         return &taking_advice;
     for (;;) {
         const int group = below(a, GROUPS);
         if (a->actions_n[group] > 0 && chance(a, weights[group]))
-            return a->actions[group][below(a, a->actions_n[group])];
+            return draw_from(a, (enum group)group);
     }
 }
 
-/* Like people, a story stays with one stack and one node for a while. */
+/* Returns one of the actions whose text begins with @start, or else that create @thing. */
+static const struct action *find_action(struct author *a, const char *start, const char *thing)
+{
+    const struct action *const tables[] = {commands, faults}, *found = NULL;
+    int n = 0;
+    for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
+        for (const struct action *action = tables[i]; action->text; action++)
+            if ((start ? str_starts(action->text, start)
+                       : action->effects & CREATES && str_equal(action->thing, thing)) &&
+                below(a, ++n) == 0)
+                found = action;
+    check(found);
+    return found;
+}
+
+static bool has_created(const struct story *story, const char *thing)
+{
+    for (size_t i = story->n; i-- > 0;) {
+        const struct action *action = story->steps[i].action;
+        if (action->effects & (CREATES | DESTROYS) && str_equal(action->thing, thing))
+            return action->effects & CREATES;
+    }
+    return false;
+}
+
+/* A step that another one builds on is carried out with care. */
+static void add_preparation(struct author *a, const struct action *action, bool follows)
+{
+    struct step *step = add_step(a, action);
+    step->follows = follows;
+    step->waits = true;
+    step->dies_ms = 0;
+    step->is_blind = step->trespasses = false;
+    if (action->begin) {
+        step->needs = ITS_NODE;
+        step->lasts_ms = 15000;
+        step->pause_ms = chance(a, 50) ? 8000 : 21000;
+    }
+}
+
+/* Adds the steps that give @action an object, and returns true if there are any. */
+static bool prepare_for(struct author *a, const struct action *action)
+{
+    const size_t first = a->story->n;
+    if (action->thing && !(action->effects & CREATES) && !has_created(a->story, action->thing))
+        add_preparation(a, find_action(a, NULL, action->thing), false);
+    const bool is_wanted = a->story->n > first || chance(a, 70);
+    for (size_t i = 0; i < ARRAY_SIZE(action->after) && action->after[i] && is_wanted; i++)
+        add_preparation(a, find_action(a, action->after[i], NULL), a->story->n > first);
+    return a->story->n > first;
+}
+
+/* Something strikes the service of @step while its command runs, or just afterwards. */
+static void add_mishap(struct author *a, struct step *step)
+{
+    static const char *const usual[] = {"node drain --yes", "<node> is cut off",
+                                        "<node> loses power"};
+    const unsigned effects = step->action->effects;
+    const struct action *action = draw_from(a, FAULTS);
+    if (!action || chance(a, 60))
+        action = find_action(
+            a, effects & (MOVES | RESTORES) ? usual[1 + chance(a, 60)] : ONE_OF(a, usual), NULL);
+    step->waits &= !(effects & RUNS_JOB) && chance(a, 60);
+    step->pause_ms = effects & RUNS_JOB ? 1000 : step->waits ? step->pause_ms : below(a, 600);
+    struct step *mishap = add_step(a, action);
+    mishap->follows = true;
+    mishap->needs |= action->effects & DRAINS ? ITS_NODE : 0;
+    a->later = action->then ? find_action(a, action->then, NULL) : a->later;
+}
+
+static bool has_storage(const struct author *a, enum storage_kind kind)
+{
+    for (int i = 0; i < STACKS * SERVICES; i++) {
+        const struct service_file *s = &a->files[i / SERVICES].services[i % SERVICES];
+        if (s->present && s->storage == kind)
+            return true;
+    }
+    return false;
+}
+
+/* Like people, a story stays with one stack for a while. */
 static void add_random_step(struct author *a)
 {
-    const struct action *action = draw_action(a);
-    a->stack = chance(a, 50) ? a->stack : below(a, a->stacks_n);
-    if (a->files[a->stack].release == 0 && action->group != FAULTS && action->group != NODE_CARE)
-        action = &commands[0];
-    for (const struct action *first = commands; first->text && !a->prepared[action->group]; first++)
-        if (first->group == action->group && first->effects & PREPARES)
-            add_step(a, first, a->stack);
-    a->prepared[action->group] = true;
-    add_step(a, action, a->stack);
+    const struct action *action = a->later && chance(a, 40) ? steal(&a->later) : draw_action(a);
+    a->stack = chance(a, 60) ? a->stack : (STACKS - below(a, a->stacks_n)) % STACKS;
+    if (a->files[a->stack].release == 0)
+        add_step(a, &commands[0]);
+    if (action->storage && !has_storage(a, action->storage))
+        return;
+    const bool is_prepared = prepare_for(a, action);
+    struct step *step = add_step(a, action);
+    step->follows |= is_prepared;
+    a->later = action->then ? find_action(a, action->then, NULL) : a->later;
+    if (action->effects & (DEPLOYS | MOVES | RESTORES | RUNS_JOB | BACKS_UP) && !action->begin &&
+        chance(a, action->effects & (DEPLOYS | BACKS_UP) ? 25 : 50))
+        add_mishap(a, step);
 }
 
 static void choose_actions(struct author *a, const struct action *table, const int *percent)
 {
     for (const struct action *action = table; action->text; action++)
-        if (!(action->effects & PREPARES) && chance(a, percent[action->group]))
+        if (chance(a, percent[action->group] *
+                          (action->effects & (MOVES | RESTORES | GIVES_UP) ? 2 : 1)))
             a->actions[action->group][a->actions_n[action->group]++] = action;
 }
 
 void story_draw(uint64_t seed, struct story *ret)
 {
     static const int group_percent[GROUPS] = {
-        [DEPLOYING] = 100,  [MANAGING] = 70, [INSPECTING] = 50, [NODE_CARE] = 60,
-        [VOLUME_CARE] = 45, [BACKUPS] = 30,  [ONE_OFFS] = 25,   [SETTINGS] = 35,
-        [GIT] = 25,         [FAULTS] = 65,   [DISASTERS] = 40};
+        [DEPLOYING] = 100,  [MANAGING] = 70, [INSPECTING] = 50,  [NODE_CARE] = 60,
+        [VOLUME_CARE] = 55, [BACKUPS] = 35,  [ONE_OFFS] = 20,    [SETTINGS] = 35,
+        [GIT] = 25,         [JOBS] = 25,     [TRESPASSING] = 50, [FAULTS] = 70,
+        [DISASTERS] = 40};
     struct author a = {.random = seed, .story = ret};
     int percent[GROUPS];
     for (int group = 0; group < GROUPS; group++)
-        percent[group] = !chance(&a, group_percent[group])                         ? 0
-                         : group == DEPLOYING                                      ? 100
-                         : group == GIT || group == NODE_CARE || group == ONE_OFFS ? 65
-                                                                                   : 35;
+        percent[group] = !chance(&a, group_percent[group])                             ? 0
+                         : group == DEPLOYING || group == JOBS || group == TRESPASSING ? 100
+                         : group == GIT || group == NODE_CARE || group == ONE_OFFS     ? 65
+                                                                                       : 35;
     choose_actions(&a, commands, percent);
     choose_actions(&a, faults, percent);
     choose_actions(&a, disasters, percent);
     for (int kind = NAMED; kind < STORAGE_KINDS; kind++)
-        a.uses_storage[kind] = chance(&a, 35);
-    a.uses_storage[chance(&a, 50) ? NAMED : ANONYMOUS] = true;
+        a.uses_storage[kind] = chance(&a, 22);
+    static const enum storage_kind usual[] = {NAMED, NAMED, ANONYMOUS, SHARED};
+    a.uses_storage[percent[BACKUPS] ? NAMED : ONE_OF(&a, usual)] = true;
     a.uses_features = FEATURE(HEALTH_CHECK) | FEATURE(PUBLISHES);
     for (int feature = 0; feature < features_n; feature++)
-        a.uses_features |= chance(&a, feature <= GLOBAL ? 60 : 25) ? FEATURE(feature) : 0;
-    a.defect_percent = 35 * below(&a, 3);
-    a.dying_percent = chance(&a, 35) ? 35 : 0;
-    a.hasty_percent = 40 * below(&a, 2);
-    a.copies_percent = chance(&a, 35) ? 80 : 0;
+        a.uses_features |= chance(&a, feature <= GLOBAL ? 60 : 30) ? FEATURE(feature) : 0;
+    a.defect_percent = 25 * below(&a, 3);
+    a.dying_percent = chance(&a, 30) ? 20 : 0;
+    a.hasty_percent = chance(&a, 35) ? 35 : 0;
+    a.copies_percent = chance(&a, 40) ? 80 : 0;
+    a.heir_percent = chance(&a, 25) ? 40 : 0;
     a.stacks_n = 1 + below(&a, STACKS);
     *ret = (struct story){.seed = seed};
     while (ret->n < STEPS)
         add_random_step(&a);
-    ret->ends_with_wrong_calls = chance(&a, 25);
+    ret->has_reflinks = chance(&a, 40);
+    ret->sync_ms = chance(&a, 35) ? 10 : 0;
+    ret->ends_with_wrong_calls = chance(&a, 15);
 }
 
 void story_fit_for_replay(struct story *story)
@@ -252,5 +422,6 @@ void story_fit_for_replay(struct story *story)
             story->steps[n++] = *s;
     }
     story->n = n;
+    story->has_reflinks = false;
     story->ends_with_wrong_calls = true;
 }

@@ -221,6 +221,7 @@ struct world {
     struct sim_process *running; /* that has the turn, or had it last */
     bool verbose;
     bool wires_changed, boxes_changed, copies_changed, children_changed;
+    bool has_reflinks; /* all disks do */
     bool registry_away, target_away, target_damaged;
     char missing_tag[48]; /* that no image has been pushed under; "": none */
     unsigned char latest_pushes;

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The violations of system/known.h. When one of these runs fails, its fault is fixed. */
+#include "stage.h"
+
+#define DEPLOY "deploy --yes -f app/compose.yaml"
+#define MOUNT  "volumes: ['data:/data'],"
+
+static void deploy_pair(int release, const char *first, const char *second)
+{
+    compose("app",
+            "volumes: {data: {}}\nservices:\n"
+            "  a: {%s image: a, environment: {SERVICE: a, RELEASE: %d}}\n"
+            "%s b: {%s image: b, environment: {SERVICE: b, RELEASE: %d}}\n",
+            first, release, second ? " " : "#", str_or_empty(second), release);
+    succeeds(N1, DEPLOY);
+}
+
+STAGED_RUN(known_an_interrupted_rollback_leaves_two_releases)
+{
+    form_cluster_of(1);
+    deploy_pair(1, "", "");
+    deploy_pair(2, "", "");
+    struct user_command *rollback = wherry_start(N1, "rollback app");
+    str_fill(rollback->process->freezes_after, sizeof(rollback->process->freezes_after),
+             "service.act");
+    rollback->dies_ms = world->now_ms + 20000;
+    wherry_await(rollback);
+    expect(next_running("a", NULL)->does.release != next_running("b", NULL)->does.release);
+    succeeds(N1, "status");
+    succeeds(N1, "rollback app");
+    expect(next_running("a", NULL)->does.release == 1 &&
+           next_running("b", NULL)->does.release == 1);
+}
+
+STAGED_RUN(known_a_rollback_gives_a_volume_a_second_writer)
+{
+    form_cluster_of(1);
+    deploy_pair(1, MOUNT, NULL);
+    deploy_pair(2, "", MOUNT);
+    succeeds(N1, "rollback --strict app");
+    expect(next_running("a", NULL)->does.release == 1 && serving("b") == 1);
+}
+
+static void cut_second_node_off(bool cut)
+{
+    for (int other = N1; other <= N3; other += 2) {
+        wire_cut(N2, other, cut);
+        wire_cut(other, N2, cut);
+    }
+}
+
+STAGED_RUN(known_the_first_anonymous_volume_of_a_lost_node_is_not_reported)
+{
+    form_cluster_of(3);
+    data_permit_failovers();
+    succeeds(N1, "node pause n1");
+    succeeds(N1, "node pause n3");
+    compose("app",
+            "services: {db: {image: db, volumes: [/anonymous], environment: {SERVICE: shop.db}}}");
+    succeeds(N1, DEPLOY " --detach");
+    while (!lines(succeeds(N1, "ps --format {state}"), "creating"))
+        expect(!running("shop.db"));
+    cut_second_node_off(true);
+    within(10, serving("shop.db") == 1);
+    succeeds(N1, "node activate n1");
+    within(30, serving("shop.db") == 2);
+    cut_second_node_off(false);
+    pass_time(20000);
+    expect(data_is_on_a_disk("shop.db 1 0\n"));
+    expect(!lines(wherry(N1, "status --json")->output, "started_without_data"));
+}

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What should run once does not run again unasked, and neither does a revision that has failed. */
+#include "tests/sim/system/census.h"
+#include "tests/sim/system/guarantees.h"
+#include "tests/sim/system/releases.h"
+#include "tests/sim/system/shutdown.h"
+
+#include <sys/param.h>
+
+enum {
+    START_PERIOD_MS = 15000, /* of the health checks in stacks.c */
+};
+
+static struct run_history {
+    int tasks[RELEASES_MAX]; /* that have started, of each release */
+    bool completed[RELEASES_MAX];
+    unsigned unfinished; /* the machines on which a run has begun without a known end */
+    int64_t working_id;  /* of the service that has been seen to work */
+    int failed_release;  /* whose rollout has been paused or rolled back; 0: none */
+    int64_t last_task;   /* that the service had by then */
+    bool may_be_removed;
+} histories[STACKS][SERVICES];
+
+static int64_t schemas[STACKS];
+static char completed_ids[BOXES][33];
+
+int64_t guarantees_schema(int stack)
+{
+    return schemas[stack];
+}
+
+/* --- what people ask for ---------------------------------------------------------------------- */
+
+static void permit_run(int stack, int role, const struct step *step)
+{
+    permit_grant(PERMIT_ASKED_RUN, OF_SERVICE(stack, role), step)->uses =
+        releases_any(stack, role)->replicas;
+}
+
+/* The first run of a release needs no permit. */
+static void on_run_deploy(const struct stack_file *file, const struct step *step)
+{
+    for (int role = 0; role < SERVICES; role++) {
+        struct run_history *h = &histories[file->stack][role];
+        const struct service_info *now = census_service(file->stack, role);
+        const int release = file->services[role].release;
+        const bool may_change = guarantees_may_change(file, role);
+        const bool is_retried =
+            role == MIGRATE && now && (now->withdrawn || !census_has_completed(file->stack, role));
+        if ((role == MIGRATE || role == JOB) && (may_change || is_retried) &&
+            (h->tasks[release] > 0 || release < file->release ||
+             census_release(file->stack, role) == release))
+            permit_run(file->stack, role, step);
+        if (may_change || h->failed_release)
+            permit_grant(PERMIT_ASKED_RETRY, OF_SERVICE(file->stack, role), step);
+        h->may_be_removed |= file->guess;
+    }
+}
+
+static void on_run_step(const struct step *step)
+{
+    const unsigned effects = step->action->effects;
+    FOR_EACH_SERVICE (stack, role) {
+        if (!step_concerns(step, stack, role))
+            continue;
+        if ((role == MIGRATE && effects & MIGRATES) || (role == JOB && effects & RUNS_JOB))
+            permit_run(stack, role, step);
+        if (effects & (RETRIES | ROLLS_BACK | UPDATES))
+            permit_grant(PERMIT_ASKED_RETRY, OF_SERVICE(stack, role), step);
+        histories[stack][role].may_be_removed |= effects & REMOVES;
+    }
+}
+
+/* --- what the lists show ---------------------------------------------------------------------- */
+
+static void note_failure(int stack, int role)
+{
+    struct run_history *h = &histories[stack][role];
+    const struct service_info *s = census_service(stack, role);
+    const int release = census_release(stack, role);
+    const bool works = releases_service(stack, role, release)->defect == WORKS;
+    const bool has_failed = s && s->id == h->working_id && !works && h->tasks[release] > 0 &&
+                            str_equal(s->rollout, "paused");
+    if (s && !str_ends(str_or_empty(s->rollout), "paused") && !census_is_changing(stack, role))
+        h->working_id = works && count_serving(role_title(stack, role)) > 0 ? s->id : 0;
+    for (const struct task_info *t = NULL; (t = census_task(stack, role, t));)
+        if (!h->failed_release || permit_find(PERMIT(ASKED_RETRY), OF_SERVICE(stack, role)) ||
+            h->failed_release != release)
+            h->last_task = MAX(h->last_task, t->id);
+    h->failed_release = has_failed ? release : 0;
+    if (has_failed && releases_any(stack, role)->storage)
+        permit_grant(PERMIT_KEPT_REVISION, OF_SERVICE(stack, role), NULL);
+    h->may_be_removed &= !guarantees_know_service(stack, role);
+}
+
+static void judge_schedule(const struct job_info *job)
+{
+    for (size_t i = 1; i < job->runs_n; i++)
+        if (job->runs[i].scheduled_ms &&
+            violates(CHECK_SCHEDULE_ONCE, job->runs[i].scheduled_ms > job->runs[i - 1].scheduled_ms,
+                     NULL))
+            violation("reruns-schedule", "run %d of %s is for a time that has had its run",
+                      (int)job->runs[i].number, job->name);
+}
+
+static void on_run_census(void)
+{
+    FOR_EACH_SERVICE (stack, role)
+        note_failure(stack, role);
+    for (size_t i = 0; i < census.jobs.jobs_n; i++)
+        judge_schedule(&census.jobs.jobs[i]);
+}
+
+/* --- starts and ends -------------------------------------------------------------------------- */
+
+/* A start does not wait for a dependency that is failing. */
+static bool is_failing(const struct box *b)
+{
+    return b->does.fails ||
+           (b->does.never_ready && world->now_ms - b->started_ms >= START_PERIOD_MS);
+}
+
+static void judge_dependency(const struct box *b, int stack)
+{
+    if (str_ends(b->does.needs, ".migrate") &&
+        violates(CHECK_MIGRATION_FIRST, histories[stack][MIGRATE].completed[b->does.release], NULL))
+        violation("starts-without-migration",
+                  "release %lld of %s starts, but its migration has not succeeded",
+                  (long long)b->does.release, b->does.service);
+    const struct box *needed = next_running(b->does.needs, NULL);
+    if (b->lost_run + 1 == b->run && b->lost_run > 0 && needed && needed->machine == b->machine &&
+        !needed->does.runs_once && !is_failing(needed) &&
+        violates(CHECK_DEPENDENCY_FIRST, count_serving(b->does.needs) > 0, NULL))
+        violation("starts-before-dependency", "after a reboot, %s starts before %s is healthy",
+                  b->does.service, b->does.needs);
+}
+
+static struct permit *find_run_permit(struct permit_object who)
+{
+    struct permit *permit = NULL;
+    for (who.machine = 0; who.machine < NODES && !permit; who.machine++)
+        if (histories[who.stack][who.role].unfinished & 1U << who.machine)
+            permit = permit_find(PERMIT(LOST_RUN), who);
+    return permit ?: permit_find(PERMIT(ASKED_RUN), who);
+}
+
+static void judge_run(const struct box *b, struct permit_object who)
+{
+    struct run_history *h = &histories[who.stack][who.role];
+    const struct service_file *file = releases_service(who.stack, who.role, b->does.release);
+    /* A task that has failed is restarted, and a schedule asks by itself. */
+    const bool is_due = b->starts > 1 ? !str_equal(completed_ids[b - world->boxes], b->id)
+                                      : h->tasks[b->does.release] < file->replicas ||
+                                            service_file_has(file, "schedule:");
+    struct permit *permit = is_due || b->starts > 1 ? NULL : find_run_permit(who);
+    if (violates(CHECK_RUNS_ONCE, is_due, permit))
+        violation(who.role == JOB ? "reruns-job" : "reruns-migration",
+                  "release %lld of %s runs again in %s", (long long)b->does.release,
+                  b->does.service, b->id);
+    if (permit)
+        permit_use(permit);
+    h->unfinished |= 1U << b->machine;
+}
+
+static void on_run_start(const struct box *b, struct permit_object who)
+{
+    struct run_history *h = &histories[who.stack][who.role];
+    if (b->does.runs_once)
+        judge_run(b, who);
+    else if (h->failed_release && b->run == 1 && strtoll(b->id + 1, NULL, 10) > h->last_task &&
+             b->does.release <= h->failed_release &&
+             violates(CHECK_FAILED_REVISION, b->does.release != h->failed_release,
+                      permit_find(PERMIT(ASKED_RETRY) | PERMIT(KEPT_REVISION), who)))
+        violation("failed-release-starts-again", "%s gets the new task %s of release %d",
+                  b->does.service, b->id, h->failed_release);
+    h->tasks[b->does.release] += b->starts == 1 || !b->does.runs_once;
+    if (*b->does.needs)
+        judge_dependency(b, who.stack);
+}
+
+static void on_run_exit(const struct box *b, struct permit_object who, int exit_code)
+{
+    struct run_history *h = &histories[who.stack][who.role];
+    if (b->does.runs_once && exit_code == 0) {
+        h->completed[b->does.release] = true;
+        str_fill(completed_ids[b - world->boxes], sizeof(completed_ids[0]), b->id);
+    }
+    if (b->does.migrates && exit_code == 0)
+        schemas[who.stack] = MAX(schemas[who.stack], b->does.release);
+    if (b->does.migrates && !h->may_be_removed && !machine_is_in_shutdown(b->machine) &&
+        violates(CHECK_MIGRATION_WHOLE, !b->signal, permit_find(PERMIT(LOST_RUN), who)))
+        violation("cuts-off-migration", "release %lld of %s is stopped halfway",
+                  (long long)b->does.release, b->does.service);
+}
+
+static void note_finished_runs(void)
+{
+    FOR_EACH_SERVICE (stack, role) {
+        const struct service_info *s = census_service(stack, role);
+        if (s && (census_has_completed(stack, role) || str_equal(s->state, "failed")))
+            histories[stack][role].unfinished = 0;
+    }
+}
+
+const struct watcher once_watcher = {.on_step = on_run_step,
+                                     .on_deploy = on_run_deploy,
+                                     .on_census = on_run_census,
+                                     .on_start = on_run_start,
+                                     .on_exit = on_run_exit,
+                                     .at_rest = note_finished_runs};

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A deploy does what its plan said, and reports how it has ended. */
+#include "tests/sim/system/census.h"
+#include "tests/sim/system/guarantees.h"
+#include "tests/sim/system/outage.h"
+#include "tests/sim/system/releases.h"
+
+enum {
+    SETTLING_MAX_MS = 5000,
+};
+
+/* The plan that came just before the deploy of @step, and the cluster before that. */
+static struct {
+    const struct step *step;
+    int status;
+    char *output;
+    struct service_list_reply services;
+    struct task_list_reply tasks;
+    int converted;  /* the role whose volume gets another number of copies, or ANY */
+    bool is_alone;  /* nothing else could change the stack's services */
+    bool is_steady; /* nor the places of its tasks */
+} planned;
+
+static bool has_started[STACKS][SERVICES][RELEASES_MAX];
+static bool was_deploy_alone;
+
+static void on_planned_deploy(const struct stack_file *file, const struct step *step)
+{
+    if (!step)
+        return;
+    was_deploy_alone = guarantees_are_alone(file->stack);
+    planned.is_alone = was_deploy_alone;
+    planned.is_steady = !faults_are_on() && !outage_is_on(ANY) && census.git.sources_n == 0;
+    FOR_EACH_SERVICE (stack, role) {
+        planned.is_steady &= !census_is_changing(stack, role);
+        planned.is_alone &= stack != file->stack || !census_is_changing(stack, role);
+    }
+    planned.is_steady &= census_is_well(file->stack);
+}
+
+void guarantees_on_plan(const struct step *step, const struct user_command *plan)
+{
+    free(planned.output);
+    record_release(&service_list_reply_type, &planned.services);
+    record_release(&task_list_reply_type, &planned.tasks);
+    record_copy(&service_list_reply_type, &census.services, &planned.services);
+    record_copy(&task_list_reply_type, &census.tasks, &planned.tasks);
+    planned.converted = ANY;
+    for (int role = 0; role < SERVICES; role++)
+        if (guarantees_may_convert(&step->file, role))
+            planned.converted = role;
+    planned.step = step;
+    planned.status = plan->status;
+    planned.output = str_copy(plan->output);
+}
+
+/* Returns the node of the plan's item with this @action and @object, or NULL if it has none. */
+static const char *find_item(const char *action, const char *object)
+{
+    cleanup_free char *item = str_printf(":%s:%s:", action, object);
+    const char *found = strstr(planned.output, item);
+    return found ? found + strlen(item) : NULL;
+}
+
+static const struct service_info *find_listed(const struct service_list_reply *list,
+                                              const char *name)
+{
+    for (size_t i = 0; i < list->services_n; i++)
+        if (!list->services[i].removed && str_equal(list->services[i].name, name))
+            return &list->services[i];
+    return NULL;
+}
+
+static void judge_service_plan(const char *name, const struct permit *permit)
+{
+    const struct service_info *before = find_listed(&planned.services, name);
+    const struct service_info *now = find_listed(&census.services, name);
+    if (!before && !now && !find_item("create", name))
+        return;
+    const char *done = !now                                          ? "remove"
+                       : !before                                     ? "create"
+                       : !str_equal(now->image, before->image)       ? "update"
+                       : now->spec.replicas != before->spec.replicas ? "scale"
+                       : now->revision != before->revision           ? "update"
+                                                                     : "keep";
+    const bool is_setting =
+        str_equal(done, "keep") && str_starts(str_or_empty(find_item("update", name)), ":true");
+    const bool is_alike = find_item("leave", name)
+                              ? str_equal(done, "keep")
+                              : str_equal(done, "scale") &&
+                                    (find_item("update", name) || now->spec.autoscale.max > 0);
+    if (violates(CHECK_AS_PLANNED, find_item(done, name) || is_alike || is_setting, permit))
+        violation("deploy-differs-from-plan", "the plan does not say '%s %s'", done, name);
+}
+
+static bool places_at_once(const struct stack_file *file)
+{
+    for (const struct service_file *s = file->services; s < file->services + SERVICES; s++)
+        if (s->present &&
+            (s->needs >= 0 || s->storage == HOST_PATH || service_file_has(s, "devices:")))
+            return false;
+    return true;
+}
+
+static void judge_task_plan(const struct task_info *t, int role, const struct permit *permit)
+{
+    const char *node = find_item("place", t->name)
+                           ?: find_item("replace", t->name) ?: find_item("move", t->name);
+    cleanup_free char *wait = str_printf(":wait:%s.", t->service);
+    bool is_new = true;
+    for (size_t i = 0; i < planned.tasks.tasks_n; i++)
+        is_new &= planned.tasks.tasks[i].id != t->id;
+    if (!permit && is_new && node && !places_at_once(&planned.step->file))
+        permit =
+            permit_grant(PERMIT_PLACED_LATER, OF_SERVICE(planned.step->about.stack, role), NULL);
+    /* The plan does not say where the tasks of a service start once its wait is over. */
+    if (!strstr(planned.output, wait) &&
+        violates(CHECK_AS_PLANNED, is_new ? node && str_starts(node, t->node) : !node, permit))
+        violation("task-differs-from-plan", "%s %s on %s, which the plan does not say", t->name,
+                  is_new ? "has a new task" : "keeps its task", t->node);
+}
+
+static bool is_refusal(int status)
+{
+    return status == EXIT_INVALID || status == EXIT_EXISTS || status == EXIT_DENIED ||
+           status == EXIT_NOT_FOUND;
+}
+
+static const struct permit *permit_unless(bool is_certain, int stack, int role)
+{
+    return is_certain ? NULL : permit_grant(PERMIT_OVERTAKEN, OF_SERVICE(stack, role), NULL);
+}
+
+static void judge_plan(const struct user_command *c)
+{
+    const int stack = c->step->about.stack;
+    const bool is_dangerous = strstr(planned.output, ":dangerous:");
+    /* A deployer may plan what only an admin can deploy, and is warned. */
+    bool agrees = planned.status == 0
+                      ? !is_refusal(c->status) || (stack == TENANT && c->status == EXIT_DENIED)
+                      : !is_refusal(planned.status) || c->status != 0;
+    if (planned.status == 0 && strstr(c->line, "--strict"))
+        agrees &= is_dangerous ? c->status != 0
+                               : c->status != EXIT_DANGEROUS || strstr(planned.output, ":data:");
+    if (violates(CHECK_AS_PLANNED, agrees, permit_unless(planned.is_alone, stack, APP)))
+        violation("plan-misses-refusal", "the plan exits with %d, and the deploy with %d",
+                  planned.status, c->status);
+    for (int role = 0; role < SERVICES && c->status == 0 && planned.status == 0; role++) {
+        cleanup_free char *renamed = str_printf("%s" RENAMED, role_title(stack, role));
+        cleanup_free char *volume =
+            placeholders_text("<volume>", &(struct placeholders){.stack = stack, .service = role});
+        if (role == planned.converted && violates(CHECK_AS_PLANNED, find_item("convert", volume),
+                                                  permit_unless(planned.is_alone, stack, role)))
+            violation("deploy-differs-from-plan", "the plan does not say 'convert %s'", volume);
+        const bool scales =
+            releases_any(stack, role == SIDECAR ? APP : role)->features & FEATURE(AUTOSCALES);
+        judge_service_plan(role_title(stack, role), permit_unless(planned.is_alone, stack, role));
+        judge_service_plan(renamed, permit_unless(planned.is_alone, stack, role));
+        for (const struct task_info *t = NULL; role != JOB && (t = census_task(stack, role, t));)
+            if (str_equal(t->desired, "run") && census_service(stack, role) &&
+                role != planned.converted && t->revision == census_service(stack, role)->revision)
+                judge_task_plan(
+                    t, role,
+                    permit_unless(planned.is_alone && planned.is_steady && !scales, stack, role));
+    }
+}
+
+/* A long rollout may reach the timeout while its last task has only just become ready. */
+static bool is_settling(int stack)
+{
+    for (int role = 0; role < SERVICES; role++)
+        for (const struct box *b = NULL; (b = next_running(role_title(stack, role), b));)
+            if (world->now_ms - b->started_ms < b->does.starts_ms + SETTLING_MAX_MS)
+                return true;
+    return false;
+}
+
+static void judge_timeout(const struct step *step)
+{
+    struct user_command *why = user_command_run(step->machine, "why --format :{object} %s",
+                                                stack_names[step->about.stack]);
+    if (violates(CHECK_DEPLOY_TRUTHFUL, why->status > 1 || strchr(why->output, ':'), NULL))
+        violation("deploy-waits-for-nothing",
+                  "a deploy timed out, and 'wherry why' finds no cause");
+    user_command_free(why);
+}
+
+static void after_deploy(const struct user_command *c)
+{
+    const struct stack_file *file = &c->step->file;
+    if (!str_starts(c->step->action->text, "deploy"))
+        return;
+    if (planned.step == c->step)
+        judge_plan(c);
+    if (c->status == EXIT_TIMEOUT && planned.is_steady && !is_settling(file->stack))
+        judge_timeout(c->step);
+    for (int role = 0; role < SERVICES && c->status == 0 && was_deploy_alone && !file->guess;
+         role++) {
+        const struct service_file *s = &file->services[role];
+        if (s->defect == WORKS && (s->present || strstr(c->line, "--prune")) &&
+            violates(CHECK_DEPLOY_TRUTHFUL,
+                     census_release(file->stack, role) == (s->present ? s->release : 0), NULL))
+            violation("deploy-differs-from-file", "a deploy succeeded, but %s has release %d",
+                      role_title(file->stack, role), census_release(file->stack, role));
+    }
+}
+
+static void judge_success(const struct user_command *c, enum result result)
+{
+    const struct stack_file *file = &c->step->file;
+    if (!str_starts(c->step->action->text, "deploy") || result != SUCCEEDED || !c->step->waits)
+        return;
+    for (int role = 0; role < JOB; role++) {
+        const struct service_file *s = &file->services[role];
+        if (s->release == file->release && has_started[file->stack][role][s->release] &&
+            violates(CHECK_DEPLOY_TRUTHFUL, s->defect == WORKS, NULL))
+            violation("deploy-hides-failure",
+                      "a deploy succeeded, but release %d of %s never worked", s->release,
+                      role_title(file->stack, role));
+    }
+}
+
+static void note_start(const struct box *b, struct permit_object who)
+{
+    has_started[who.stack][who.role][b->does.release] = true;
+}
+
+const struct watcher plan_watcher = {.on_deploy = on_planned_deploy,
+                                     .on_command = judge_success,
+                                     .after_command = after_deploy,
+                                     .on_start = note_start};

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Once the faults stop, every service runs, or "wherry status" says why not. */
+#include "tests/sim/system/census.h"
+#include "tests/sim/system/guarantees.h"
+#include "tests/sim/system/releases.h"
+
+/* A person may have stopped it, now or at the time of a backup. */
+static bool is_stopped[STACKS][SERVICES], was_stopped[STACKS][SERVICES];
+
+static void note_stops(const struct step *step)
+{
+    const unsigned effects = step->action->effects;
+    FOR_EACH_SERVICE (stack, role) {
+        if (!step_concerns(step, stack, role == SIDECAR ? APP : role))
+            continue;
+        was_stopped[stack][role] |= effects & STOPS;
+        is_stopped[stack][role] |= effects & (STOPS | RESTORES) && was_stopped[stack][role];
+    }
+}
+
+/* True while a program does something that it finishes by itself. */
+static bool has_busy_program(int stack, int role)
+{
+    for (const struct box *b = NULL; (b = next_running(role_title(stack, role), b));)
+        if (b->paused || b->stop_due_ms || (!b->serves && !b->does.fails && !b->does.never_ready))
+            return true;
+    return false;
+}
+
+static bool is_explained(int stack, int role)
+{
+    cleanup_free char *volume =
+        placeholders_text("<volume>", &(struct placeholders){.stack = stack, .service = role});
+    return census_has_problem(stack, role, NULL) || census_has_volume_problem(volume);
+}
+
+/* Status reports only the cause, and notes the services that wait for it. */
+static bool waits_for_problem(int stack, int role)
+{
+    const int needed = role == SIDECAR ? APP : role == APP ? releases_any(stack, APP)->needs : -1;
+    return needed >= 0 && census_service(stack, role) &&
+           (is_explained(stack, needed) || waits_for_problem(stack, needed));
+}
+
+/* Returns the kind of violation that this service would be if it stayed as it is, or NULL. */
+static const char *find_fault(int stack, int role)
+{
+    const struct service_info *s = census_service(stack, role);
+    const char *name = role_title(stack, role);
+    if (is_explained(stack, role) || waits_for_problem(stack, role))
+        return NULL;
+    if (!s || s->stopped)
+        return next_running(name, NULL)        ? "runs-unwanted"
+               : s && !is_stopped[stack][role] ? "stopped-unasked"
+                                               : NULL;
+    if (role == JOB || role == MIGRATE)
+        return census_has_completed(stack, role) || s->withdrawn ||
+                       str_equal(s->state, "canceled") || next_running(name, NULL)
+                   ? NULL
+                   : "waits-unexplained";
+    if (count_serving(name) != s->replicas)
+        return count_serving(name) < s->replicas ? "down-unexplained" : "runs-unwanted";
+    for (const struct box *b = NULL; (b = next_running(name, b));)
+        if (b->does.release != census_release(stack, role))
+            return "runs-other-release";
+    return census_is_changing(stack, role) && !census_has_operation(stack) ? "never-settles" : NULL;
+}
+
+/* Returns a move or restore that goes on without a stated cause, or NULL. */
+static const struct restore_info *find_silent_operation(void)
+{
+    for (size_t i = 0; i < census.operations.restores_n; i++) {
+        const struct restore_info *r = &census.operations.restores[i];
+        if (!str_equal(r->phase, "done") && !str_equal(r->phase, "failed") && !r->waits_for_user &&
+            !*str_or_empty(r->error) && !*str_or_empty(r->service) && r->name &&
+            !census_has_volume_problem(r->name))
+            return r;
+    }
+    return NULL;
+}
+
+bool guarantees_have_settled(void)
+{
+    FOR_EACH_SERVICE (stack, role)
+        if (find_fault(stack, role) || (role != JOB && has_busy_program(stack, role)))
+            return false;
+    return !find_silent_operation();
+}
+
+static void judge_recovery(void)
+{
+    const struct restore_info *operation = find_silent_operation();
+    bool has_problem = false;
+    if (operation)
+        violation("operation-never-ends", "%s is still %s", operation->name, operation->status);
+    FOR_EACH_SERVICE (stack, role) {
+        const struct service_info *s = census_service(stack, role);
+        const char *fault = find_fault(stack, role);
+        if ((s || fault) && violates(CHECK_RECOVERED, !fault, NULL))
+            violation(fault, "%s is %s with %d tasks that serve, and 'wherry status' has no cause",
+                      role_title(stack, role), s ? s->state : "removed",
+                      count_serving(role_title(stack, role)));
+        is_stopped[stack][role] &= !s || s->stopped;
+        has_problem |= census_has_problem(stack, role, NULL);
+    }
+    if (has_problem && violates(CHECK_RECOVERED, !str_equal(census.health.health, "well"), NULL))
+        violation("status-hides-problem", "a service has a problem, and all is said to be well");
+}
+
+const struct watcher recovery_watcher = {.on_step = note_stops, .at_rest = judge_recovery};

@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A rollback of a stack returns all its services to one deploy: the last one that has worked. */
+#include "tests/sim/system/census.h"
+#include "tests/sim/system/guarantees.h"
+#include "tests/sim/system/releases.h"
+
+/* The release of each service; 0: there is no such service. */
+struct lineup {
+    int releases[SERVICES];
+    int64_t ids[SERVICES];
+};
+
+static struct undo_state {
+    struct lineup worked; /* the last that was seen to work, if no person has gone back since */
+    struct lineup target; /* what @worked was at the last deploy that changed something */
+    int deploys;          /* that may have changed something since @worked */
+    bool is_exact;        /* only one deploy lies between @target and now */
+    struct lineup before; /* the last rollback */
+    bool is_alone;        /* nothing else was changing the stack's files then */
+    bool was_spared[SERVICES][RELEASES_MAX]; /* it ran no task, or its failures were ignored */
+} undo[STACKS];
+
+static struct lineup lineup_now(int stack)
+{
+    struct lineup lineup;
+    for (int role = 0; role < SERVICES; role++) {
+        lineup.releases[role] = census_release(stack, role);
+        lineup.ids[role] = lineup.releases[role] ? census_service(stack, role)->id : 0;
+    }
+    return lineup;
+}
+
+static bool goes_back(int role)
+{
+    return role != MIGRATE && role != JOB;
+}
+
+/* Whether one file has the releases of all services of @lineup but those in the set @except. */
+static bool is_one_deploy(int stack, const struct lineup *lineup, unsigned except)
+{
+    for (int number = 1; number < RELEASES_MAX; number++) {
+        const struct stack_file *file = releases_file(stack, number);
+        bool fits = file != NULL;
+        for (int role = 0; role < SERVICES && fits; role++)
+            fits = !goes_back(role) || !lineup->releases[role] || except & 1U << role ||
+                   (file->services[role].present &&
+                    file->services[role].release == lineup->releases[role]);
+        if (fits)
+            return true;
+    }
+    return false;
+}
+
+static void note_working_stacks(void)
+{
+    for (int stack = 0; stack < STACKS; stack++) {
+        const struct lineup now = lineup_now(stack);
+        bool works = census_is_well(stack) && is_one_deploy(stack, &now, 0);
+        for (int role = 0; role < SERVICES; role++) {
+            const struct service_info *s = census_service(stack, role);
+            works &= guarantees_know_service(stack, role) &&
+                     releases_service(stack, role, now.releases[role])->defect == WORKS;
+            undo[stack].was_spared[role][now.releases[role]] |= s && (s->stopped || !s->replicas);
+        }
+        if (!works)
+            continue;
+        undo[stack].worked = now;
+        undo[stack].deploys = 0;
+    }
+}
+
+static void on_undo_deploy(const struct stack_file *file, const struct step *step)
+{
+    struct undo_state *u = &undo[file->stack];
+    bool is_new = false;
+    for (int role = 0; role < SERVICES; role++)
+        is_new |= goes_back(role) && file->services[role].present && u->worked.releases[role] &&
+                  file->services[role].release > u->worked.releases[role];
+    u->target = is_new && !file->guess ? u->worked : (struct lineup){0};
+    u->is_exact = u->deploys++ == 0 && step;
+}
+
+static void on_undo_step(const struct step *step)
+{
+    const unsigned effects = step->action->effects;
+    FOR_EACH_SERVICE (stack, role) {
+        struct undo_state *u = &undo[stack];
+        if (!step_concerns(step, stack, role) || !(effects & (CHANGES | ROLLS_BACK)))
+            continue;
+        u->deploys++;
+        if (effects & (ROLLS_BACK | REMOVES | RETRIES | UPDATES))
+            u->worked = (struct lineup){0};
+        if (effects & (REMOVES | UPDATES) || (effects & ROLLS_BACK && step_names_service(step)))
+            u->target = (struct lineup){0};
+    }
+    undo[step->about.stack].before = lineup_now(step->about.stack);
+    undo[step->about.stack].is_alone = guarantees_are_alone(step->about.stack);
+}
+
+/* A warning of the command names the service. */
+static bool warns_of(const struct user_command *c, const char *service)
+{
+    for (const char *line = c->output; (line = strstr(line, "wherry: ")); line++)
+        if (memmem(line, strcspn(line, "\n"), service, strlen(service)))
+            return true;
+    return false;
+}
+
+static void judge_target(int stack, int role, int release, int before)
+{
+    const struct undo_state *u = &undo[stack];
+    const struct service_file *file = releases_service(stack, role, release);
+    const int target = u->target.ids[role] == u->before.ids[role] ? u->target.releases[role] : 0;
+    const bool has_failed = file->defect != WORKS && !u->was_spared[role][release] &&
+                            !service_file_has(file, "failure_action: continue");
+    bool holds = release == before || (goes_back(role) && !has_failed);
+    if (goes_back(role) && target && before > target)
+        holds &= u->is_exact ? release == target : release >= target && release <= before;
+    if (violates(CHECK_ROLLBACK_TARGET, holds, NULL))
+        violation("rollback-misses-target", "%s goes from release %d to %d, and %d has worked",
+                  role_title(stack, role), before, release, target);
+}
+
+static void judge_rollback(const struct user_command *c)
+{
+    const int stack = c->step->about.stack;
+    struct undo_state *u = &undo[stack];
+    const struct lineup now = lineup_now(stack);
+    const bool has_changed = memcmp(now.releases, u->before.releases, sizeof(now.releases)) != 0;
+    const struct permit *permit = NULL;
+    unsigned mixed = 0;
+    if (!(c->step->action->effects & ROLLS_BACK) || step_names_service(c->step) || !u->is_alone ||
+        (c->status != 0 && !has_changed))
+        return;
+    for (int role = 0; role < SERVICES; role++)
+        if (warns_of(c, role_title(stack, role))) {
+            permit = permit_grant(PERMIT_MIXED, OF_SERVICE(stack, role), NULL);
+            mixed |= 1U << role;
+        }
+    if (!is_one_deploy(stack, &now, mixed))
+        permit = NULL;
+    if (violates(CHECK_ROLLBACK_WHOLE, is_one_deploy(stack, &now, 0), permit))
+        violation(c->status == 0 ? "rollback-mixes-releases" : "rollback-stops-halfway",
+                  "%s is at no one deploy after a rollback that exits with %d", stack_names[stack],
+                  c->status);
+    for (int role = 0; role < SERVICES && c->status <= 1; role++)
+        if (now.releases[role])
+            judge_target(stack, role, now.releases[role], u->before.releases[role]);
+}
+
+const struct watcher rollback_watcher = {.on_step = on_undo_step,
+                                         .on_deploy = on_undo_deploy,
+                                         .after_command = judge_rollback,
+                                         .on_census = note_working_stacks};
