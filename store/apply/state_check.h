@@ -2,24 +2,30 @@
 /*
  * state_check - the invariants between the rows of the state, which tests check after each change.
  *
- *   1  A service's stack exists, and has the name that the service says.
- *   2  A service's stable revision, if it has one, is kept.
- *   3  A service holds its ports, or shares them in host mode. One that is being removed holds
- * none. 4  The services that serve a host name are in one stack. 5  A service's addresses are
- * leased to it, so nothing else was given them. 6  A kept revision belongs to a service, and is
- * older than that service's own. 7  A run of a job belongs to a service, which has counted it. 8  A
- * task's service exists, and has the names that the task says. 9  A task's revision is its
- * service's, or is kept. 10  A task's node is no witness. It exists, unless the task is complete,
- * is single or has run. 11  A slot has at most two tasks that are not to end, one and its
- * replacement, in each run. 12  A task's addresses are leased to it, except for static ones. 13 The
- * two tasks of a live move name each other, and have the same slot and phase. 14  A network's block
- * of the address pool is leased to it. 15  No two nodes have the same key. 16  The home of a volume
- * with one copy, if it has one, is a node. 17  Only a replicated volume has copies. A second copy
- * has a node, or else counts as behind. 18  A volume is handed over only while it is active and its
- * second copy is current. 19  No two replicated volumes have the same DRBD device. 20  The node of
- * an unfinished operation on data exists, unless that is part of a live move. 21  Volumes that move
- * together have the same destination and phase. 22  A backup job's target exists. 23  A report of
- * disk usage is that of a node. 24  A git source has the row of its own stack.
+ *   1. A service's stack exists, and has the name that the service says.
+ *   2. A service's stable revision, if it has one, is kept.
+ *   3. A service holds its ports, or shares them in host mode. A removed one holds none.
+ *   4. The services that serve a host name are in one stack.
+ *   5. A service's addresses are leased to it, so nothing else was given them.
+ *   6. A kept revision belongs to a service, and is older than that service's own.
+ *   7. A run of a job belongs to a service, which has counted it.
+ *   8. A task's service exists, and has the names that the task says.
+ *   9. A task's revision is its service's, or is kept.
+ *  10. A task's node is no witness. It exists, unless the task is complete, is single or has run.
+ *  11. A slot has at most two tasks that are not to end, one and its replacement, in each run.
+ *  12. A task's addresses are leased to it, except for static ones.
+ *  13. The two tasks of a live move name each other, and have the same slot and phase.
+ *  14. A network's block of the address pool is leased to it.
+ *  15. No two nodes have the same key.
+ *  16. The home of a volume with one copy, if it has one, is a node.
+ *  17. Only a replicated volume has copies. A second copy has a node, or else counts as behind.
+ *  18. A volume is handed over only while it is active and its second copy is current.
+ *  19. No two replicated volumes have the same DRBD device.
+ *  20. The node of an unfinished operation on data exists, unless that is part of a live move.
+ *  21. Volumes that move together have the same destination and phase.
+ *  22. A backup job's target exists.
+ *  23. A report of disk usage is that of a node.
+ *  24. A git source has the row of its own stack.
  *
  * The database itself keeps names and IDs unique. Some references may dangle: volumes, networks and
  * secrets outlive their stack, a rollback may name ones that were removed since, and a copy stays
