@@ -183,9 +183,9 @@ static void run_seeds(uint64_t from, uint64_t n, struct tally *ret)
 }
 
 /* Returns true if a run finds something new within @seconds of CPU time. */
-static bool hunt(double seconds)
+static bool hunt(uint64_t first, double seconds)
 {
-    uint64_t seed = 1;
+    uint64_t seed = first;
     for (; cpu_seconds() < seconds; seed++) {
         const struct outcome result = run_seed(seed);
         for (size_t i = 0; i < result.findings_n && cpu_seconds() < seconds; i++)
@@ -195,7 +195,7 @@ static bool hunt(double seconds)
                 return true;
             }
     }
-    printf("nothing in %" PRIu64 " seeds\n", seed - 1);
+    printf("nothing in %" PRIu64 " seeds\n", seed - first);
     return false;
 }
 
@@ -281,7 +281,7 @@ int main(int argc, char **argv)
         return run(&story, NULL, false).counts.operations == 0;
     }
     if (argc == 3 && str_equal(argv[1], "--hunt"))
-        return hunt((double)number_from(argv[2], 0));
+        return hunt(number_from(getenv("SIM_SYSTEM_FROM"), 1), (double)number_from(argv[2], 0));
     if (argc >= 3 && str_equal(argv[1], "--seeds")) {
         run_seeds(number_from(argc == 5 ? argv[4] : NULL, 1), number_from(argv[2], 0), &tally);
         counts_report(&tally.sum, true);
