@@ -136,6 +136,10 @@ static void compare_service(struct plan_reply *reply, const struct change_stack_
     char *object = str_printf("%s.%s", new->stack, new->name);
     const struct spec *given = given_spec(deploy, new->name);
     char detail[64];
+    if (old && old->removed && new->removed) {
+        free(object);
+        return;
+    }
     if (!old || old->removed) {
         add(reply, "create", object, "", new->spec.image);
     } else if (new->removed) {

@@ -290,3 +290,15 @@ STAGED_RUN(volumes_that_hold_a_task_keep_it_from_starting_empty)
     const char *plan = succeeds(N1, "plan -f app/compose.yaml");
     expect(lines(plan, "app.free keeps /data/configdb") && !lines(plan, "app.held keeps"));
 }
+
+STAGED_RUN(a_plan_does_not_create_a_service_that_is_still_being_removed)
+{
+    form_cluster_of(1);
+    compose("app", "services: {web: {image: web}, old: {image: old, stop_grace_period: 60s,"
+                   " environment: {SERVICE: old, DOES: deaf}}}");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    compose("app", "services: {web: {image: web}}");
+    succeeds(N1, "deploy --detach --prune -f app/compose.yaml");
+    expect(!lines(succeeds(N1, "plan --exit-code --prune -f app/compose.yaml"), "^create"));
+    expect(running("old") == 1);
+}
