@@ -11,7 +11,7 @@
 #   scenario    optional: more cases, at the end
 #
 # An image is replaced by the file in images/ that has the last part of its name, or the name stand_ins[PART].
-# Set keeps_data=no if the file has no volume for the content.
+# Set keeps_data=no if the file has no volume for the content, and backs_up_live=no if its files may be copied only while it is stopped.
 
 # shellcheck source=tests/e2e/lib/published/sources.sh
 . "$top/tests/e2e/lib/published/sources.sh"
@@ -109,7 +109,11 @@ wherry_drain() {
     client node activate "n$n" && return $status
 }
 
-wherry_restore() { client backup now "$app" && wherry_remove && lacks "${app}_" client volume ls && client backup restore "$app"; }
+wherry_restore() {
+    [ "$backs_up_live" = yes ] || client stop "$app" || return 1
+    client backup now "$app" && wherry_remove && lacks "${app}_" client volume ls && client backup restore "$app" || return 1
+    [ "$backs_up_live" = yes ] || client start --detach "$app"
+}
 
 # --- the life of an application -------------------------------------------------------------------
 
@@ -162,7 +166,7 @@ new_project() (mkdir -p "$project" && cd "$project" && : >.running && prepare)
 
 # shellcheck disable=SC2317 # defaults for the application's file
 run_app() { # run_app APP docker|wherry
-    local app=$1 engine=$2 address=$PREFIX.1 project=$LAB_DATA/projects/$2/$1 keeps_data=yes written=0 failed_before=$failed
+    local app=$1 engine=$2 address=$PREFIX.1 project=$LAB_DATA/projects/$2/$1 keeps_data=yes backs_up_live=yes written=0 failed_before=$failed
     local -A stand_ins=()
     [ "$app" != "${last_failed:-}" ] || { echo "skip $name: $app on $engine, because it has failed on the other engine"; return; }
     [ "$engine" = wherry ] || address=$PREFIX.4

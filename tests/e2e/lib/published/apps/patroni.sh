@@ -4,6 +4,9 @@
 # A server exits if another has got its old address, so each needs a restart policy.
 # HAProxy is left out, because Debian lacks the program that configures it. The client finds the primary by itself.
 
+# Live volumes are saved one after the other, and a replica that is ahead of its primary never follows it again.
+backs_up_live=no
+
 prepare() {
     local files service
     files=$(published patroni/patroni@28f00cc1) && cp -r "$files"/docker{,-compose.yml} . || return 1

@@ -2,6 +2,9 @@
 # shellcheck shell=bash disable=SC2154,SC2034
 # RabbitMQ, which resolves its host name and finds its data by that name. The engine picks its published ports.
 
+# This client asks for no confirmation, so its last message may not be in a file yet.
+backs_up_live=no
+
 prepare() {
     cp "$(published Dokploy/templates@285e667c blueprints/rabbitmq/docker-compose.yml)" . &&
         printf 'RABBITMQ_%s\n' DEFAULT_USER=admin DEFAULT_PASS=secret DISK_FREE_LIMIT=50000000 >.env
