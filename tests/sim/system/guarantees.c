@@ -211,7 +211,8 @@ void guarantees_on_command(const struct user_command *c)
     intent_on_command(c->step, c->status);
     if (result == REFUSED)
         permit_withdraw(c->step);
-    permit_end(c->step, world->now_ms + (result == UNCERTAIN ? LATE_MS : 0));
+    permit_end(c->step,
+               world->now_ms + (result == UNCERTAIN && c->status != EXIT_FAILURE ? LATE_MS : 0));
     free(last_ended.output);
     last_ended = *c;
     last_ended.output = str_copy(c->output);

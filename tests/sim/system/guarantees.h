@@ -15,28 +15,28 @@
 /* Each check, with its floors: how often the seeds of CI must judge it without a permit, and which
  * percentage of its cases that must be. */
 #define CHECKS(X)                                                                                  \
-    X(ROWS_FOUND, 1, 50, "a program finds its rows")                                               \
-    X(ROWS_RESTORED, 1, 50, "a restore has the rows that were saved")                              \
-    X(LOSS_REPORTED, 1, 50, "status reports a start without data")                                 \
-    X(ONE_WRITER, 1, 50, "a write has no second writer")                                           \
-    X(COPY_KEPT, 1, 50, "unused data is still on a disk")                                          \
-    X(LAYER_KEPT, 1, 0, "files outside volumes are kept")                                          \
-    X(RUNS_ONCE, 1, 50, "a job or migration runs once")                                            \
-    X(SCHEDULE_ONCE, 1, 50, "a scheduled time has one run")                                        \
-    X(MIGRATION_FIRST, 1, 50, "a release starts after its migration")                              \
-    X(MIGRATION_WHOLE, 1, 50, "a migration is not stopped")                                        \
+    X(ROWS_FOUND, 200, 70, "a program finds its rows")                                             \
+    X(ROWS_RESTORED, 8, 100, "a restore has the rows that were saved")                             \
+    X(LOSS_REPORTED, 2, 100, "status reports a start without data")                                \
+    X(ONE_WRITER, 3000, 60, "a write has no second writer")                                        \
+    X(COPY_KEPT, 100, 80, "unused data is still on a disk")                                        \
+    X(LAYER_KEPT, 5, 10, "files outside volumes are kept")                                         \
+    X(RUNS_ONCE, 40, 70, "a job or migration runs once")                                           \
+    X(SCHEDULE_ONCE, 20, 100, "a scheduled time has one run")                                      \
+    X(MIGRATION_FIRST, 30, 100, "a release starts after its migration")                            \
+    X(MIGRATION_WHOLE, 10, 70, "a migration is not stopped")                                       \
     X(DEPENDENCY_FIRST, 0, 0, "a reboot starts dependencies first")                                \
-    X(FAILED_REVISION, 1, 20, "a new task has no failed revision")                                 \
-    X(ROLLBACK_WHOLE, 1, 50, "a rollback ends at one deploy")                                      \
-    X(ROLLBACK_TARGET, 1, 50, "a rollback ends at the right deploy")                               \
-    X(UNASKED_STOP, 1, 50, "a stop that nobody asked for leaves a task")                           \
-    X(NOT_PAUSED, 1, 50, "no task stays paused")                                                   \
-    X(OWN_STACK, 1, 50, "a tenant reaches only its own stack")                                     \
-    X(WITHIN_QUOTA, 1, 50, "a stack stays within its quota")                                       \
-    X(PREVIEW_APART, 1, 50, "a preview has its own data and variables")                            \
-    X(AS_PLANNED, 1, 20, "a deploy does what its plan said")                                       \
-    X(DEPLOY_TRUTHFUL, 1, 50, "a deploy reports its result")                                       \
-    X(RECOVERED, 1, 50, "a service runs, or status says why not")
+    X(FAILED_REVISION, 1, 5, "a new task has no failed revision")                                  \
+    X(ROLLBACK_WHOLE, 12, 50, "a rollback ends at one deploy")                                     \
+    X(ROLLBACK_TARGET, 40, 100, "a rollback ends at the right deploy")                             \
+    X(UNASKED_STOP, 15, 50, "a stop that nobody asked for leaves a task")                          \
+    X(NOT_PAUSED, 500, 100, "no task stays paused")                                                \
+    X(OWN_STACK, 30, 100, "a tenant reaches only its own stack")                                   \
+    X(WITHIN_QUOTA, 40, 30, "a stack stays within its quota")                                      \
+    X(PREVIEW_APART, 20, 100, "a preview has its own data and variables")                          \
+    X(AS_PLANNED, 300, 50, "a deploy does what its plan said")                                     \
+    X(DEPLOY_TRUTHFUL, 500, 100, "a deploy reports its result")                                    \
+    X(RECOVERED, 500, 100, "a service runs, or status says why not")
 
 enum check_kind {
 #define X(name, floor, percent, text) CHECK_##name,
@@ -179,6 +179,10 @@ void guarantees_check_rows(void);
 
 /* The highest release whose migration has completed in @stack (checks/once.c). */
 int64_t guarantees_schema(int stack);
+
+/* Return true if an earlier release of this service has been seen to work, and it has not been
+ * rolled back since (checks/rollback.c). */
+bool guarantees_have_updated(int stack, int role);
 
 /* The arguments of the plan that comes just before a deploy, and its result (checks/plan.c). */
 #define PLAN_ARGUMENTS "plan --adopt --format :{action}:{object}:{node}:{settings_only}"

@@ -52,8 +52,7 @@ static unsigned stack_offers(int stack)
     for (int role = 0; role < SERVICES; role++) {
         const struct service_info *s = census_service(stack, role);
         exists |= s != NULL;
-        can_go_back |= s && role != MIGRATE && role != JOB && s->revision > 1 &&
-                       str_equal(s->cause, CAUSE_DEPLOYED);
+        can_go_back |= s && role != MIGRATE && role != JOB && guarantees_have_updated(stack, role);
     }
     return (exists ? A_STACK : NO_STACK) | IF(can_go_back, AN_UPDATED_STACK) |
            IF(has_backup(stack_names[stack], NULL), A_SAVED_STACK) |
@@ -79,7 +78,8 @@ static unsigned service_offers(int stack, int role)
     const bool is_global = file->features & FEATURE(GLOBAL);
     const bool is_tied = file->storage == NAMED || file->storage == HOST_PATH ||
                          file->storage == PROJECT || is_global;
-    return of_data | A_SERVICE | IF(s->stopped, STOPPED) | IF(s->revision > 1, AN_UPDATE) |
+    return of_data | A_SERVICE | IF(s->stopped, STOPPED) |
+           IF(guarantees_have_updated(stack, role), AN_UPDATE) |
            IF(s->healthy > 0 && !s->stopped, RUNNING) | IF(!is_tied, MOVABLE) |
            IF(!is_global && !(file->features & FEATURE(AUTOSCALES)), SCALABLE) |
            IF(str_equal(s->rollout, "updating"), A_ROLLOUT) |
@@ -108,7 +108,7 @@ static unsigned node_offers(const struct placeholders *at)
     return IF(is_up, A_NODE) | IF(is_its, ITS_NODE) | IF(are_all_active, ALL_ACTIVE) |
            IF(is_up && !is_its && is_allowed && is_active(at->node), ANOTHER_NODE) |
            IF(!is_active(at->node), AN_INACTIVE_NODE) | IF(node && node->leader, THE_LEADER) |
-           IF(!outage_is_on(ANY), NO_OUTAGE) |
+           IF(!outage_is_on(ANY), NO_OUTAGE) | IF(s && at->number > s->replicas, MORE_REPLICAS) |
            IF(volume && census_machine(volume->copies.second_node) == at->node, THE_SECOND_COPY);
 }
 

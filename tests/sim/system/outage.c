@@ -59,6 +59,18 @@ static int64_t patience_of(const struct outage *o, int stack, int role)
     return releases_all_have(stack, role, "failover:") ? FAILOVER_MS : DOWN_MS;
 }
 
+static bool serves_elsewhere(const struct outage *ended, int stack, int role)
+{
+    for (const struct box *b = NULL; (b = next_running(role_title(stack, role), b));) {
+        bool is_safe = b->serves && b->machine != ended->machine;
+        for (const struct outage *o = outages; o < outages + outages_n; o++)
+            is_safe &= o->machine != b->machine || o->ended_ms < b->started_ms || !is_recent(o);
+        if (is_safe)
+            return true;
+    }
+    return false;
+}
+
 static void grant_to_service(const struct outage *o, int stack, int role)
 {
     const int host = role == SIDECAR ? APP : role;
@@ -68,7 +80,8 @@ static void grant_to_service(const struct outage *o, int stack, int role)
         grant_for(o, PERMIT_NO_LEASE, o->lasts_ms == NEVER ? OF_SERVICE(stack, role) : there);
     if (o->lasts_ms <= patience_of(o, stack, host))
         return;
-    grant_for(o, PERMIT_LOST_NODE, there);
+    if (o->ended_ms == NEVER || !serves_elsewhere(o, stack, role))
+        grant_for(o, PERMIT_LOST_NODE, there);
     if (role == MIGRATE || role == JOB)
         grant_for(o, PERMIT_LOST_RUN, there);
     if (s->storage == ANONYMOUS)
@@ -108,14 +121,6 @@ void outage_begin(const struct step *step)
     outage_renew_permits();
 }
 
-static bool serves_elsewhere(int stack, int role)
-{
-    for (const struct box *b = NULL; (b = next_running(role_title(stack, role), b));)
-        if (b->serves && !outage_is_on(b->machine))
-            return true;
-    return false;
-}
-
 void outage_end(const struct step *step)
 {
     permit_end(step, world->now_ms + RETURN_MS);
@@ -124,7 +129,7 @@ void outage_end(const struct step *step)
             continue;
         o->ended_ms = world->now_ms;
         FOR_EACH_SERVICE (stack, role)
-            if (serves_elsewhere(stack, role))
+            if (serves_elsewhere(o, stack, role))
                 permit_revoke(PERMIT(LOST_NODE), ON_MACHINE(stack, role, o->machine));
     }
 }

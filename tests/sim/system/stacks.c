@@ -208,7 +208,7 @@ static void fill_one(const char *at, const struct placeholders *v, struct buf *o
     else if (str_starts(at, "<data>"))
         buf_puts(out, service_names[data_role(v->service)]);
     else if (str_starts(at, "<tasks>"))
-        buf_printf(out, "%d", 3 + v->number);
+        buf_printf(out, "%d", 2 + v->number);
     else if (str_starts(at, "<mib>"))
         buf_printf(out, "%d", 512 << v->number);
     else if (str_starts(at, "<port>"))

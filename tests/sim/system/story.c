@@ -127,9 +127,9 @@ static void draw_changes(struct author *a, struct stack_file *file)
 static void draw_numbers(struct author *a, struct stack_file *file)
 {
     struct service_file *db = &file->services[DB], *app = &file->services[APP];
-    if (db->storage == NAMED && chance(a, a->copies_percent / 3))
+    if (db->storage == NAMED && chance(a, a->copies_percent / 2))
         db->copies = db->copies == 2 ? 1 : 2;
-    if (!app->storage && chance(a, 20))
+    if (!app->storage && chance(a, 35))
         app->replicas = 1 + below(a, REPLICAS_MAX);
 }
 
@@ -226,6 +226,9 @@ static struct step *add_step(struct author *a, const struct action *action)
         step->file = draw_next_file(a, a->stack);
     step->file.is_pushed = action->group == GIT;
     step->about.service = action->needs & A_JOB ? JOB : ONE_OF(a, roles);
+    for (int role = 0; role < SERVICES; role++)
+        if (step->file.services[role].present && step->file.services[role].defect != WORKS)
+            step->about.service = role;
     step->about.node = below(a, NODES);
     step->about.number = below(a, REPLICAS_MAX + 1) ?: below(a, REPLICAS_MAX + 1);
     step->is_blind = chance(a, 10);
@@ -235,8 +238,8 @@ static struct step *add_step(struct author *a, const struct action *action)
     step->waits = !chance(a, a->hasty_percent);
     step->dies_ms = chance(a, a->dying_percent) ? ONE_OF(a, dies_ms) : 0;
     step->dies_ms =
-        action->effects & ROLLS_BACK && chance(a, 12) ? 20 + below(a, 30) : step->dies_ms;
-    step->plans = action->group == DEPLOYING && action->effects & WITH_FILE && chance(a, 50);
+        action->effects & ROLLS_BACK && chance(a, 5) ? 20 + below(a, 30) : step->dies_ms;
+    step->plans = action->group == DEPLOYING && action->effects & WITH_FILE && chance(a, 80);
     step->trespasses = a->stack != TENANT && !action->begin && !(action->effects & WITH_FILE) &&
                        names_stack(step) && chance(a, 4);
     return step;
@@ -245,24 +248,6 @@ static struct step *add_step(struct author *a, const struct action *action)
 static const struct action *draw_from(struct author *a, enum group group)
 {
     return a->actions_n[group] > 0 ? a->actions[group][below(a, a->actions_n[group])] : NULL;
-}
-
-static const struct action *draw_action(struct author *a)
-{
-    static const int weights[GROUPS] = {
-        [DEPLOYING] = 35,    [MANAGING] = 100, [INSPECTING] = 40,  [NODE_CARE] = 50,
-        [VOLUME_CARE] = 100, [BACKUPS] = 90,   [ONE_OFFS] = 70,    [SETTINGS] = 90,
-        [GIT] = 50,          [JOBS] = 50,      [TRESPASSING] = 15, [FAULTS] = 70,
-        [DISASTERS] = 10};
-    if (chance(a, 14))
-        return &settling;
-    if (chance(a, 4))
-        return &taking_advice;
-    for (;;) {
-        const int group = below(a, GROUPS);
-        if (a->actions_n[group] > 0 && chance(a, weights[group]))
-            return draw_from(a, (enum group)group);
-    }
 }
 
 /* Returns one of the actions whose text begins with @start, or else that create @thing. */
@@ -278,6 +263,26 @@ static const struct action *find_action(struct author *a, const char *start, con
                 found = action;
     check(found);
     return found;
+}
+
+static const struct action *draw_action(struct author *a)
+{
+    static const int weights[GROUPS] = {
+        [DEPLOYING] = 35,    [MANAGING] = 100, [INSPECTING] = 40,  [NODE_CARE] = 50,
+        [VOLUME_CARE] = 100, [BACKUPS] = 90,   [ONE_OFFS] = 70,    [SETTINGS] = 90,
+        [GIT] = 50,          [JOBS] = 50,      [TRESPASSING] = 15, [FAULTS] = 70,
+        [DISASTERS] = 10};
+    if (chance(a, 14))
+        return &settling;
+    if (chance(a, 4))
+        return &taking_advice;
+    if (a->files[a->stack].services[APP].features & FEATURE(AUTOSCALES) && chance(a, 12))
+        return find_action(a, "<stack>.app is under load", NULL);
+    for (;;) {
+        const int group = below(a, GROUPS);
+        if (a->actions_n[group] > 0 && chance(a, weights[group]))
+            return draw_from(a, (enum group)group);
+    }
 }
 
 static bool has_created(const struct story *story, const char *thing)
@@ -331,7 +336,8 @@ static void add_mishap(struct author *a, struct step *step)
     step->pause_ms = effects & RUNS_JOB ? 1000 : step->waits ? step->pause_ms : below(a, 600);
     struct step *mishap = add_step(a, action);
     mishap->follows = true;
-    mishap->needs |= action->effects & DRAINS ? ITS_NODE : 0;
+    mishap->needs = chance(a, 80) ? ITS_NODE : THE_LEADER;
+    mishap->pause_ms = chance(a, 60) ? 5000 : mishap->pause_ms; /* until its node counts as down */
     a->later = action->then ? find_action(a, action->then, NULL) : a->later;
 }
 
@@ -359,8 +365,14 @@ static void add_random_step(struct author *a)
     step->follows |= is_prepared;
     a->later = action->then ? find_action(a, action->then, NULL) : a->later;
     if (action->effects & (DEPLOYS | MOVES | RESTORES | RUNS_JOB | BACKS_UP) && !action->begin &&
-        chance(a, action->effects & (DEPLOYS | BACKS_UP) ? 25 : 50))
+        chance(a, action->effects & (DEPLOYS | BACKS_UP) &&
+                          step->file.services[step->about.service].defect == WORKS
+                      ? 20
+                      : 60))
         add_mishap(a, step);
+    /* A service whose update has failed gets a new task. */
+    if (step->file.services[step->about.service].defect != WORKS && chance(a, 60))
+        add_preparation(a, find_action(a, "scale -d", NULL), true);
 }
 
 static void choose_actions(struct author *a, const struct action *table, const int *percent)

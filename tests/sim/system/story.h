@@ -92,7 +92,8 @@ enum need {
     ALL_ACTIVE = 1 << 25,
     NO_OUTAGE = 1 << 26,
     TWO_COPIES = 1 << 27,
-    REFLINKS = 1 << 28, /* for its volume */
+    MORE_REPLICAS = 1 << 28, /* its number is higher than the service has */
+    REFLINKS = 1 << 29,      /* for its volume */
 };
 
 /* Where data is saved. */

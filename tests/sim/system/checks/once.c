@@ -51,7 +51,7 @@ static void on_run_deploy(const struct stack_file *file, const struct step *step
             (h->tasks[release] > 0 || release < file->release ||
              census_release(file->stack, role) == release))
             permit_run(file->stack, role, step);
-        if (may_change || h->failed_release)
+        if (may_change || h->failed_release == release)
             permit_grant(PERMIT_ASKED_RETRY, OF_SERVICE(file->stack, role), step);
         h->may_be_removed |= file->guess;
     }
@@ -65,7 +65,9 @@ static void on_run_step(const struct step *step)
             continue;
         if ((role == MIGRATE && effects & MIGRATES) || (role == JOB && effects & RUNS_JOB))
             permit_run(stack, role, step);
-        if (effects & (RETRIES | ROLLS_BACK | UPDATES))
+        if (effects & (ROLLS_BACK | UPDATES) ||
+            (effects & RETRIES &&
+             histories[stack][role].failed_release <= census_release(stack, role)))
             permit_grant(PERMIT_ASKED_RETRY, OF_SERVICE(stack, role), step);
         histories[stack][role].may_be_removed |= effects & REMOVES;
     }
@@ -88,6 +90,10 @@ static void note_failure(int stack, int role)
             h->failed_release != release)
             h->last_task = MAX(h->last_task, t->id);
     h->failed_release = has_failed ? release : 0;
+    for (int later = release + 1; s && str_equal(s->rollout, "rolled back") && later < RELEASES_MAX;
+         later++)
+        if (h->tasks[later] > 0 && releases_service(stack, role, later)->defect != WORKS)
+            h->failed_release = later;
     if (has_failed && releases_any(stack, role)->storage)
         permit_grant(PERMIT_KEPT_REVISION, OF_SERVICE(stack, role), NULL);
     h->may_be_removed &= !guarantees_know_service(stack, role);
@@ -185,6 +191,9 @@ static void on_run_exit(const struct box *b, struct permit_object who, int exit_
         h->completed[b->does.release] = true;
         str_fill(completed_ids[b - world->boxes], sizeof(completed_ids[0]), b->id);
     }
+    /* A shutdown has failed this run, and its restart may come on another node. */
+    if (b->does.runs_once && exit_code != 0 && machine_is_in_shutdown(b->machine))
+        permit_grant(PERMIT_LOST_RUN, who, NULL)->uses++;
     if (b->does.migrates && exit_code == 0)
         schemas[who.stack] = MAX(schemas[who.stack], b->does.release);
     if (b->does.migrates && !h->may_be_removed && !machine_is_in_shutdown(b->machine) &&

@@ -33,7 +33,10 @@ static void on_planned_deploy(const struct stack_file *file, const struct step *
     planned.is_steady = !faults_are_on() && !outage_is_on(ANY) && census.git.sources_n == 0;
     FOR_EACH_SERVICE (stack, role) {
         planned.is_steady &= !census_is_changing(stack, role);
-        planned.is_alone &= stack != file->stack || !census_is_changing(stack, role);
+        const struct service_info *s = census_service(stack, role);
+        const bool may_roll_back =
+            s && s->spec.update.failure == FAILURE_ROLLBACK && census_is_changing(stack, role);
+        planned.is_alone &= stack != file->stack || !may_roll_back;
     }
     planned.is_steady &= census_is_well(file->stack);
 }
@@ -47,7 +50,7 @@ void guarantees_on_plan(const struct step *step, const struct user_command *plan
     record_copy(&task_list_reply_type, &census.tasks, &planned.tasks);
     planned.converted = ANY;
     for (int role = 0; role < SERVICES; role++)
-        if (guarantees_may_convert(&step->file, role))
+        if (guarantees_may_convert(&step->file, role) && !census_has_operation(step->about.stack))
             planned.converted = role;
     planned.step = step;
     planned.status = plan->status;

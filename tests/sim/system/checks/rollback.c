@@ -15,6 +15,7 @@ static struct undo_state {
     struct lineup target; /* what @worked was at the last deploy that changed something */
     int deploys;          /* that may have changed something since @worked */
     bool is_exact;        /* only one deploy lies between @target and now */
+    struct lineup first;  /* that each service has been seen to run */
     struct lineup before; /* the last rollback */
     bool is_alone;        /* nothing else was changing the stack's files then */
     bool was_spared[SERVICES][RELEASES_MAX]; /* it ran no task, or its failures were ignored */
@@ -58,6 +59,10 @@ static void note_working_stacks(void)
         bool works = census_is_well(stack) && is_one_deploy(stack, &now, 0);
         for (int role = 0; role < SERVICES; role++) {
             const struct service_info *s = census_service(stack, role);
+            if (s && s->id != undo[stack].first.ids[role] && str_equal(s->state, "running")) {
+                undo[stack].first.ids[role] = s->id;
+                undo[stack].first.releases[role] = now.releases[role];
+            }
             works &= guarantees_know_service(stack, role) &&
                      releases_service(stack, role, now.releases[role])->defect == WORKS;
             undo[stack].was_spared[role][now.releases[role]] |= s && (s->stopped || !s->replicas);
@@ -67,6 +72,13 @@ static void note_working_stacks(void)
         undo[stack].worked = now;
         undo[stack].deploys = 0;
     }
+}
+
+bool guarantees_have_updated(int stack, int role)
+{
+    const struct service_info *s = census_service(stack, role);
+    return s && s->id == undo[stack].first.ids[role] && !cause_rollback_target(s->cause) &&
+           census_release(stack, role) > undo[stack].first.releases[role];
 }
 
 static void on_undo_deploy(const struct stack_file *file, const struct step *step)
