@@ -128,8 +128,11 @@ STAGED_RUN(a_restored_anonymous_volume_reaches_a_task_that_starts_late)
     succeeds(N1, "service move shop.db.1 n%d", last + 1);
     within(60, running("shop.db") == 1 && next_running("shop.db", NULL)->machine == last);
     expect(file_write_fast(path_of_marker(), "rows", 4, 0644, NULL) == 0);
+    data_on_backup_begun();
     succeeds(N1, "backup now shop");
+    data_on_backup_done();
     succeeds(N1, "rm shop");
+    data_on_lost_cluster();
     for (int n = 1; n <= 3; n++)
         succeeds(N1, "volume prune --all --node n%d", n);
     succeeds(N1, "node pause n%d", last + 1);

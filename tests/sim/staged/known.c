@@ -58,9 +58,11 @@ STAGED_RUN(known_the_first_anonymous_volume_of_a_lost_node_is_not_reported)
     compose("app",
             "services: {db: {image: db, volumes: [/anonymous], environment: {SERVICE: shop.db}}}");
     succeeds(N1, DEPLOY " --detach");
-    while (!lines(succeeds(N1, "ps --format {state}"), "creating"))
-        expect(!running("shop.db"));
+    world->registry_away = true;
+    pass_time(1000);
+    expect(!running("shop.db"));
     cut_second_node_off(true);
+    world->registry_away = false;
     within(10, serving("shop.db") == 1);
     succeeds(N1, "node activate n1");
     within(30, serving("shop.db") == 2);

@@ -18,6 +18,7 @@ static struct run_history {
     int64_t working_id;  /* of the service that has been seen to work */
     int failed_release;  /* whose rollout has been paused or rolled back; 0: none */
     int64_t last_task;   /* that the service had by then */
+    int restarts_due;
     bool may_be_removed;
 } histories[STACKS][SERVICES];
 
@@ -155,9 +156,12 @@ static void judge_run(const struct box *b, struct permit_object who)
     struct run_history *h = &histories[who.stack][who.role];
     const struct service_file *file = releases_service(who.stack, who.role, b->does.release);
     /* A task that has failed is restarted, and a schedule asks by itself. */
-    const bool is_due = b->starts > 1 ? !str_equal(completed_ids[b - world->boxes], b->id)
-                                      : h->tasks[b->does.release] < file->replicas ||
-                                            service_file_has(file, "schedule:");
+    const bool is_due = b->starts > 1
+                            ? !str_equal(completed_ids[b - world->boxes], b->id)
+                            : h->tasks[b->does.release] < file->replicas || h->restarts_due > 0 ||
+                                  service_file_has(file, "schedule:");
+    if (h->restarts_due > 0 && (b->starts > 1 || h->tasks[b->does.release] >= file->replicas))
+        h->restarts_due--;
     struct permit *permit = is_due || b->starts > 1 ? NULL : find_run_permit(who);
     if (violates(CHECK_RUNS_ONCE, is_due, permit))
         violation(who.role == JOB ? "reruns-job" : "reruns-migration",
@@ -191,9 +195,9 @@ static void on_run_exit(const struct box *b, struct permit_object who, int exit_
         h->completed[b->does.release] = true;
         str_fill(completed_ids[b - world->boxes], sizeof(completed_ids[0]), b->id);
     }
-    /* A shutdown has failed this run, and its restart may come on another node. */
-    if (b->does.runs_once && exit_code != 0 && machine_is_in_shutdown(b->machine))
-        permit_grant(PERMIT_LOST_RUN, who, NULL)->uses++;
+    /* The job of stacks.c has one restart, which comes on another node if its own leaves. */
+    if (who.role == JOB && exit_code != 0 && b->starts == 1)
+        h->restarts_due += !b->signal || machine_is_in_shutdown(b->machine);
     if (b->does.migrates && exit_code == 0)
         schemas[who.stack] = MAX(schemas[who.stack], b->does.release);
     if (b->does.migrates && !h->may_be_removed && !machine_is_in_shutdown(b->machine) &&
