@@ -358,6 +358,7 @@ static void add_random_step(struct author *a)
     a->stack = chance(a, 60) ? a->stack : (STACKS - below(a, a->stacks_n)) % STACKS;
     if (a->files[a->stack].release == 0)
         add_step(a, &commands[0]);
+    check(action);
     if (action->storage && !has_storage(a, action->storage))
         return;
     const bool is_prepared = prepare_for(a, action);

@@ -34,7 +34,6 @@ static struct followed_data {
     char name[64];    /* what its rows begin with; "": it has had no program yet */
     char source[160]; /* of its mount at the last start */
     struct permit_object object;
-    enum storage_kind kind;
     int64_t next_row;
     struct row_set rows;          /* that it must have */
     struct row_set floor;         /* that it must have despite its permits */
@@ -43,6 +42,7 @@ static struct followed_data {
     int version;                  /* counts how often it has lost rows */
     int machine;                  /* of the last write, or start with all rows */
     int lost_disks;               /* since its last write */
+    enum storage_kind kind;
     bool mirrored;
     bool may_have_two_owners; /* a rollback has given it back to DB, and HEIR still has it */
     bool awaits_dump;         /* it has less than its floor until a dump is loaded */
