@@ -4,6 +4,7 @@
 
 #include "base/fs/file.h"
 #include "base/time/clock.h"
+#include "tests/sim/system/disk.h"
 
 #include <glob.h>
 #include <limits.h>
@@ -139,6 +140,7 @@ STAGED_RUN(history_has_a_task_that_was_forgotten_while_its_node_was_down)
     succeeds(N1, "node drain n1");
     deploy_release(1, "app", 1, "fail");
     const int lost = succeeds(N1, "ps --format {node} app.web")[1] - '1';
+    disk_store_all(lost); /* logs are not synced */
     machine_cut_power(lost);
     pass_time(30000);
     deploy_release(0, "app", 2, "");
