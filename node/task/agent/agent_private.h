@@ -76,10 +76,15 @@ void agent_run_files(struct agent *a);
 /* Handlers: err->code 0, or why it failed. Failures before the start are tried again with growing
  * delays; ERR_NOTFOUND of a look, a signal or a kill means that nothing runs any more. */
 void agent_on_fetched(struct agent *a, const struct err *err);
+/* The job that creates the container has ended with @err. */
 void agent_on_created(struct agent *a, const struct err *err);
+/* The stop signal was sent, unless @err says otherwise. @stop says what that signal does. */
 void agent_on_signalled(struct agent *a, const struct err *err, const struct container_stop *stop);
+/* The job that kills the container has ended with @err. */
 void agent_on_killed(struct agent *a, const struct err *err);
+/* The job that changes its limits has ended with @err. */
 void agent_on_limited(struct agent *a, const struct err *err);
+/* The job that writes its configs and secrets has ended with @err. */
 void agent_on_filed(struct agent *a, const struct err *err);
 
 /* --- agent_phase.c ---------------------------------------------------------------------------- */

@@ -2,7 +2,7 @@
 /*
  * permit - an exception to one guarantee, for one service or dataset, and for a limited time.
  *
- * A check accepts no other excuse. A command's permits hold from its start, and are withdrawn if it
+ * A command's permits hold from its start, and are withdrawn if it
  * is refused. A permit expires at the first census after its time at which its service is no longer
  * changing. One about data also lasts until a program uses that data again.
  */
