@@ -235,6 +235,13 @@ static void step(struct session *s)
     if (s->phase == SESSION_CONNECTING)
         return;
     receive(s);
+    /* A session that is over at once would hide what the run has written. */
+    if (s->needs_run && !s->welcome && s->phase == SESSION_ENDED) {
+        struct err err;
+        err_set(&err, ERR_NOTFOUND, "container %.*s is not running", (int)strcspn(s->id, "/"),
+                s->id);
+        return discard(s, &err);
+    }
     if (s->starter.call && (s->welcome || s->awaits || s->phase == SESSION_ENDED))
         answer_starter(s);
     if (!s->welcome && s->phase == SESSION_OPEN) {

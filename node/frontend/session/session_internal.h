@@ -21,6 +21,7 @@ struct session {
     char id[80]; /* "CONTAINER/NAME" of an exec, "CONTAINER/+NAME" of one attached */
     char *owner; /* "" or the id of a token */
     bool exec;
+    bool needs_run; /* it attaches to a run that goes on, and does not wait for the next */
     enum session_phase {
         SESSION_CONNECTING,
         SESSION_OPEN,

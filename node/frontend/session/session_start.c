@@ -218,6 +218,7 @@ void session_attach(struct sessions *all, struct api_call *c, const char *contai
     job->place = request->place;
     job->asked_run = request->run;
     job->lossless = request->lossless;
+    s->needs_run = !request->lossless;
     str_fill(job->name, sizeof(job->name), name);
     run(job);
 }

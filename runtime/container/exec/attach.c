@@ -47,6 +47,17 @@ static int greet(int fd, uint64_t from, uint8_t flags, int *ret_fd)
     return 0;
 }
 
+/* A shim also hangs up when its run ends. */
+static int explain_hangup(struct runtime *rt, const char *id, struct err *err)
+{
+    struct container_state state;
+    if (container_state(rt, id, &state, err) < 0)
+        return err->code;
+    if (state.status != CONTAINER_RUNNING)
+        return err_set(err, ERR_NOTFOUND, "container %s is not running", id);
+    return err_set(err, ERR_UNAVAILABLE, "the shim of container %s is not responding", id);
+}
+
 /* Connect to the shim of the container's run. One that begins has no socket yet, and one that ends
  * has none any more, so what is not there is looked for again. Returns the descriptor or an error.
  */
@@ -64,7 +75,7 @@ static int connect_run(struct runtime *rt, const char *id, struct err *err)
         if (fd >= 0)
             return fd;
         if (fd != -ENOENT)
-            return err_set(err, ERR_UNAVAILABLE, "the shim of container %s is not responding", id);
+            return explain_hangup(rt, id, err);
         usleep(ATTACH_AGAIN_US);
     }
     return err_set(err, ERR_UNAVAILABLE, "container %s is still starting; try again", id);
@@ -77,7 +88,7 @@ int container_attach(struct runtime *rt, const char *id, uint64_t from, int *ret
     if (fd < 0)
         return fd;
     if (greet(fd, from, 0, ret_fd) < 0)
-        return err_set(err, ERR_UNAVAILABLE, "lost the connection to the shim of container %s", id);
+        return explain_hangup(rt, id, err);
     return 0;
 }
 

@@ -21,7 +21,7 @@ test_case "a command that is not there" status_is 127 run --rm demo/busybox:1 no
 test_case "an image that is not there" status_is 125 run --pull never demo/no-such:1 true
 test_case "nothing of them stays" wait_for 20 "their end" gone run
 test_case "standard input" [ "$(echo typed | run --rm -i demo/busybox:1 cat)" = typed ]
-test_case "a terminal" grep -q /dev/pts <(script -qec "$WHERRY -H unix://$LAB_RUN/1/wherry.sock run --rm -it demo/busybox:1 tty" /dev/null </dev/null)
+test_case "a terminal" prints /dev/pts script -qec "$WHERRY -H unix://$LAB_RUN/1/wherry.sock run --rm -it demo/busybox:1 tty" /dev/null </dev/null
 test_case "on the member that is named" [ "$(run --name there --node n3 demo/busybox:1 hostname >/dev/null; w 1 ps --json run.there | jq -r '.[0].node')" = n3 ]
 test_case "a network that is not there" says "network .nowhere. does not exist; create it" run --rm --network nowhere demo/busybox:1 true
 w 1 network create proxy >/dev/null
@@ -54,6 +54,21 @@ slow_start() {
     [ "$out" = late ]
 }
 test_case "no output is lost when its start is slow" slow_start
+
+# Its shim is held until a client has connected, and then learns of the end first. With this answer, "run -it" shows the log.
+ends_while_attaching() {
+    local program shim client
+    w 3 container run -d --name ending demo/busybox:1 sleep "100$$" && program=$(pgrep -fx "sleep 100$$") || return
+    shim=$(($(ps -o ppid= -p "$program")))
+    kill -STOP $shim
+    says "is not running" w 3 service attach --no-stdin --recent --node n3 ending &
+    client=$!
+    soon prints "LISTEN +1 .*pid=$shim," nsenter -t $shim -n ss -xlp && kill -KILL "$program" && soon prints ^Z ps -o stat= -p "$program"
+    local held=$?
+    kill -CONT $shim
+    [ $held = 0 ] && wait $client
+}
+test_case "a client that comes as the container ends is told so" ends_while_attaching
 
 # A signal goes to it; what is run on a lost member begins anew on another.
 "$WHERRY" -H "unix://$LAB_RUN/1/wherry.sock" run --rm --name trap demo/busybox:1 \
