@@ -56,6 +56,7 @@ void supervise_count(struct rollout_tally *tally, const struct task *task, int64
     tally->progress_ms = MAX(tally->progress_ms, advances ? task->state_ms : task->created_ms);
     if (task_is_held(task)) { /* the rollout's deadline waits too */
         tally->newest_ms = tally->progress_ms = now_ms;
+        tally->kept_stopped = true;
     } else if (relapses || has_failed(task, now_ms)) {
         tally->failed++;
         tally->culprit = task;
@@ -211,7 +212,7 @@ bool supervise(struct slots *slots, const struct rollout_tally *tally)
         since = tally->progress_ms;
     if (!tally->started)
         since = MAX(since, depends_progress_ms(&planner->lookup, slots->service));
-    if (tally->migrating) /* that takes as long as it takes */
+    if (tally->migrating || tally->kept_stopped) /* that takes as long as it takes */
         since = INT64_MAX;
     int64_t at_ms = later(since, deadline ? deadline : ROLLOUT_DEADLINE_MS);
     if (tally->patience_ms > 0)

@@ -35,6 +35,7 @@ struct rollout_tally {
     bool started;        /* there are tasks of the new revision */
     bool outdated;       /* slots with a task of an older one */
     bool migrating;      /* one of those has to finish first */
+    bool kept_stopped;   /* a task of the new revision is, as for a backup */
     const struct task *culprit; /* one of the failed */
     int64_t patience_ms; /* when a held task that is not ready has failed; 0: there is none */
 };

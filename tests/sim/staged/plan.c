@@ -302,3 +302,25 @@ STAGED_RUN(a_plan_does_not_create_a_service_that_is_still_being_removed)
     expect(!lines(succeeds(N1, "plan --exit-code --prune -f app/compose.yaml"), "^create"));
     expect(running("old") == 1);
 }
+
+/* The deadline of that rollout waits too, so a plan must not wait for it. */
+STAGED_RUN(a_plan_ends_while_a_task_of_a_rollout_is_kept_stopped)
+{
+    form_cluster_of(1);
+    for (int release = 1; release <= 2; release++) {
+        compose(
+            "app",
+            "volumes: {data: {}}\nservices:\n"
+            "  db: {image: 'db:%d', volumes: ['data:/d'], deploy: {update_config: {monitor: 5m}}}\n"
+            "  slow: {image: slow, volumes: ['data:/d'], stop_grace_period: 2m, environment: "
+            "{DOES: deaf}}\n"
+            "  web: {image: web}\n",
+            release);
+        succeeds(N1, "deploy --yes --detach " APP);
+        pass_time(CALM_MS);
+    }
+    succeeds(N1, "volume export --force app_data data.tar");
+    wherry_start(N1, "volume import --force app_data data.tar");
+    within(30, lines(succeeds(N1, "ps --format {state} app.db"), "^waiting$"));
+    expect(lines(succeeds(N1, "scale --dry-run app.web=2"), "app.web.2"));
+}
