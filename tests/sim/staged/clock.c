@@ -177,3 +177,17 @@ STAGED_RUN(deadlines_pass_although_the_state_is_from_the_future)
     within(30, lines(wherry(N1, "job ls --json app.job")->output, "deadline of 2 s"));
     within(30, lines(wherry(N1, "ls --json")->output, "no progress for 5 s"));
 }
+
+STAGED_RUN(a_rollback_undoes_one_deploy_after_the_only_clock_was_ahead)
+{
+    form_cluster_of(1);
+    for (int release = 1; release <= 4; release++) {
+        world->machines[N1].skew_ms = release == 2 ? 120000 : 0;
+        compose("app", "services: {a: {image: a, environment: {SERVICE: a, RELEASE: %d}}}",
+                release);
+        succeeds(N1, "deploy -f app/compose.yaml");
+        pass_time(10000);
+    }
+    succeeds(N1, "rollback app");
+    expect(next_running("a", NULL)->does.release == 3);
+}

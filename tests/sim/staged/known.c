@@ -41,6 +41,29 @@ STAGED_RUN(known_a_rollback_gives_a_volume_a_second_writer)
     expect(next_running("a", NULL)->does.release == 1 && serving("b") == 1);
 }
 
+STAGED_RUN(known_a_rollback_skips_the_release_of_a_late_rollback)
+{
+    form_cluster_of(3);
+    succeeds(N1, "node pause n1");
+    succeeds(N1, "node pause n3");
+    deploy_pair(1, MOUNT, NULL);
+    deploy_pair(2, MOUNT, NULL);
+    pass_time(10000);
+    machine_cut_power(N2);
+    pass_time(10000);
+    exits(1, N1, "rollback app");
+    machine_start(N2);
+    within(60, serving("a") == 1 && next_running("a", NULL)->does.release == 1);
+    pass_time(5000);
+    machine_cut_power(N2);
+    pass_time(6000);
+    machine_start(N2);
+    pass_time(3000);
+    deploy_pair(3, MOUNT, NULL);
+    succeeds(N1, "rollback app");
+    expect(next_running("a", NULL)->does.release == 2);
+}
+
 static void cut_second_node_off(bool cut)
 {
     for (int other = N1; other <= N3; other += 2) {

@@ -199,15 +199,25 @@ bool census_is_well(int stack)
     return true;
 }
 
-bool census_has_problem(int stack, int role, const char *reason)
+static bool has_finding(int stack, int role, const char *reason, bool is_note)
 {
     for (size_t i = 0; i < census.health.findings_n; i++) {
         const struct health_finding *f = &census.health.findings[i];
-        if (!str_equal(f->level, "note") && is_of_service(f->about, stack, role) &&
-            (!reason || str_equal(f->reason, reason)))
+        if (is_of_service(f->about, stack, role) && (!reason || str_equal(f->reason, reason)) &&
+            str_equal(f->level, "note") == is_note)
             return true;
     }
     return false;
+}
+
+bool census_has_problem(int stack, int role, const char *reason)
+{
+    return has_finding(stack, role, reason, false);
+}
+
+bool census_has_note(int stack, int role, const char *reason)
+{
+    return has_finding(stack, role, reason, true);
 }
 
 /* --- nodes, data and sources ------------------------------------------------------------------ */

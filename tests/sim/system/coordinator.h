@@ -217,6 +217,9 @@ int programs_visit(void);
 /* Keep all programs of @service busy, or no longer. */
 void programs_load(int stack, int service, bool busy);
 
+/* While @crashes is set, the programs of this service exit with an error, also after each start. */
+void programs_break(int stack, int service, bool crashes);
+
 /* The programs on @machine end without a word. */
 void programs_on_power_cut(int machine);
 

@@ -135,11 +135,19 @@ static void fail_in_turn(const struct step *s)
 
 /* --- the network, and what is beyond it ------------------------------------------------------- */
 
+/* A wire stays cut until the last fault that cuts it has ended. */
+static void count_cut(int from, int to, bool begins)
+{
+    static int cuts[MACHINES][MACHINES];
+    cuts[from][to] += begins ? 1 : -1;
+    wire_cut(from, to, cuts[from][to] > 0);
+}
+
 static void set_cut_off(const struct step *s, bool cut)
 {
     for (int other = 0; other < MACHINES; other++) {
-        wire_cut(s->about.node, other, cut);
-        wire_cut(other, s->about.node, cut);
+        count_cut(s->about.node, other, cut);
+        count_cut(other, s->about.node, cut);
     }
 }
 
@@ -150,7 +158,12 @@ static void cut_off(const struct step *s)
 
 static void cut_one_way(const struct step *s)
 {
-    wire_cut(s->about.node, (s->about.node + 1) % NODES, true);
+    count_cut(s->about.node, (s->about.node + 1) % NODES, true);
+}
+
+static void reconnect_one_way(const struct step *s)
+{
+    count_cut(s->about.node, (s->about.node + 1) % NODES, false);
 }
 
 static void reconnect(const struct step *s)
@@ -177,7 +190,17 @@ SWITCH(target_outage, target_away, true)
 SWITCH(target_damage, target_damaged, true)
 SWITCH(failing, failing_permille, FAILING_PERMILLE)
 
-/* --- visitors --------------------------------------------------------------------------------- */
+/* --- programs --------------------------------------------------------------------------------- */
+
+static void begin_crashes(const struct step *s)
+{
+    programs_break(s->about.stack, s->about.service, true);
+}
+
+static void end_crashes(const struct step *s)
+{
+    programs_break(s->about.stack, s->about.service, false);
+}
 
 static void begin_load(const struct step *s)
 {
@@ -215,12 +238,25 @@ const struct action faults[] = {
     ROW(ONLY_SIMULATED, "the second copies on <node> are damaged", damage_copies, NULL),
     ROW(OUTAGE, "<node> is cut off", cut_off, reconnect),
     ROW(OUTAGE, "<node> is cut off", cut_off, reconnect),
-    ROW(OUTAGE | TWO_NODES, "nothing from <node> reaches the next node", cut_one_way, reconnect),
+    ROW(OUTAGE | TWO_NODES, "nothing from <node> reaches the next node", cut_one_way,
+        reconnect_one_way),
     ROW(OUTAGE | ONLY_SIMULATED, "the two copies of <volume> fail in turn, the last on <node>",
         fail_in_turn, start_again, .needs = TWO_COPIES | ITS_NODE | NO_OUTAGE),
+    ROW(OUTAGE, "the single <service> is cut off with <node>", cut_off, reconnect,
+        .needs = RUNNING | ITS_NODE | NO_OUTAGE, .storage = SHARED, .feature = "single:"),
+    ROW(OUTAGE, "the job <service> is cut off with <node>", cut_off, reconnect,
+        .needs = A_JOB | RUNNING | ITS_NODE | NO_OUTAGE, .after = {"job run --detach"}),
+    ROW(OUTAGE, "the restore of <volume> is cut off with <node>", cut_off, reconnect,
+        .needs = AN_OPERATION | ITS_NODE | NO_OUTAGE, .storage = NAMED, .thing = "target",
+        .after = {"backup now --", "volume restore <volume> --at latest --detach"}),
+    ROW(ONLY_SIMULATED, "<service> keeps crashing", begin_crashes, end_crashes,
+        .needs = A_SERVICE | RUNNING),
+    ROW(ONLY_SIMULATED, "<service>, which has few restarts, keeps crashing", begin_crashes,
+        end_crashes, .needs = A_SERVICE | RUNNING, .feature = "restart_policy:"),
     ROW(0, "the registry is away", registry_outage_begins, registry_outage_ends),
     ROW(0, "the backup target is away", target_outage_begins, target_outage_ends),
-    ROW(ONLY_SIMULATED, "the backup target returns damaged data", target_damage_begins,
+    /* What is found damaged is saved again. */
+    ROW(ONLY_SIMULATED | BACKS_UP, "the backup target returns damaged data", target_damage_begins,
         target_damage_ends),
     ROW(ONLY_SIMULATED, "some calls to the machine fail", failing_begins, failing_ends),
     {.group = MANAGING,

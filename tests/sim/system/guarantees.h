@@ -28,7 +28,7 @@
     X(DEPENDENCY_FIRST, 0, 0, "a reboot starts dependencies first")                                \
     X(FAILED_REVISION, 1, 5, "a new task has no failed revision")                                  \
     X(ROLLBACK_WHOLE, 12, 50, "a rollback ends at one deploy")                                     \
-    X(ROLLBACK_TARGET, 40, 100, "a rollback ends at the right deploy")                             \
+    X(ROLLBACK_TARGET, 40, 90, "a rollback ends at the right deploy")                              \
     X(UNASKED_STOP, 15, 50, "a stop that nobody asked for leaves a task")                          \
     X(NOT_PAUSED, 500, 100, "no task stays paused")                                                \
     X(OWN_STACK, 30, 100, "a tenant reaches only its own stack")                                   \

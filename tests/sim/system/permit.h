@@ -22,14 +22,16 @@
     X(NEW_CONTAINER, "[Files outside volumes]")                                                    \
     X(ASKED_RUN, "`job run` asks for one more run")                                                \
     X(LOST_RUN, "A job or migration whose node is down for more than a minute")                    \
+    X(RESTART, "A failing task is restarted as its restart policy says")                           \
+    X(ASKED_END, "A migration is stopped halfway only if")                                         \
     X(ASKED_RETRY, "A deploy, rollback, restart or `rollout resume` asks for its revision")        \
     X(KEPT_REVISION, "A task with writable storage [keeps its revision]")                          \
     X(MIXED, "A service that was added later")                                                     \
+    X(UNJUDGED, "A release counts as working if it had no task to run")                            \
     X(ASKED_STOP, "A command asks for the services that it changes to stop")                       \
     X(LOST_NODE, "A node that has counted as lost stops the tasks")                                \
     X(NO_LEASE, "A [single service]")                                                              \
     X(BACKUP_STOP, "A service is paused for a moment for its backup")                              \
-    X(DISK_QUOTA, "It is stopped when it is over its disk quota")                                  \
     X(NEW_QUOTA, "A stack keeps the tasks that it had when its quota was set")                     \
     X(OVERTAKEN, "The cluster may change in between")                                              \
     X(PLACED_LATER, "If a task first has to wait for a dependency")

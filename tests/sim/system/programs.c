@@ -25,7 +25,7 @@ enum {
 void (*programs_on_start)(struct box *box);
 void (*programs_on_change)(void);
 
-static bool loaded[STACKS][SERVICES];
+static bool loaded[STACKS][SERVICES], broken[STACKS][SERVICES];
 static off_t sizes[BOXES]; /* of the rows, as each program has left them */
 
 static void unmount(struct box *b)
@@ -101,8 +101,16 @@ void programs_read(void)
             notice_changed_rows(b);
 }
 
+static bool is_broken(const struct box *b)
+{
+    int stack, service;
+    return service_parse(b->does.service, &stack, &service) && broken[stack][service] &&
+           !b->does.runs_once;
+}
+
 static void begin(struct box *b)
 {
+    b->does.fails |= is_broken(b);
     b->fresh = false;
     if (programs_on_start)
         programs_on_start(b);
@@ -244,6 +252,16 @@ void programs_load(int stack, int service, bool busy)
     loaded[stack][service] = busy;
     for (struct box *b = world->boxes; b < world->boxes + world->boxes_n; b++)
         set_busy(b);
+}
+
+void programs_break(int stack, int service, bool crashes)
+{
+    broken[stack][service] = crashes;
+    for (struct box *b = world->boxes; b < world->boxes + world->boxes_n; b++)
+        if (*b->id && b->serves && !b->asleep && !b->paused && is_broken(b)) {
+            b->serves = false;
+            end(b, 1);
+        }
 }
 
 void programs_on_power_cut(int machine)

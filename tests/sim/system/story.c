@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Each seed leaves out most kinds of steps, features and storage. A run with few kinds repeats them
- * often, and so reaches states that a run with all of them would not.
+ * often, and so reaches states that a run with all of them would not. Many seeds also have
+ * a theme: a step that needs a rare object. Their first stack is written to offer one.
  */
 #include "story.h"
 
@@ -21,6 +22,8 @@ struct author {
     int actions_n[GROUPS];
     int stack;                  /* of the last step */
     const struct action *later; /* that is to come soon, or NULL */
+    const struct action *theme; /* or NULL */
+    bool is_at_theme;           /* the next steps are about the database of the first stack */
     bool has_heir[STACKS];
     bool uses_storage[STORAGE_KINDS];
     uint64_t uses_features;
@@ -58,6 +61,20 @@ static void draw_feature(struct author *a, struct stack_file *file, int role, in
         file->services[role].features |= FEATURE(feature);
 }
 
+static void fit_to_theme(const struct action *theme, struct service_file *db)
+{
+    db->present = true;
+    db->storage = theme->storage ?: db->storage;
+    db->copies = 0;
+    if (theme->needs & (THE_SECOND_COPY | TWO_COPIES)) {
+        db->storage = NAMED;
+        db->copies = 2;
+    }
+    for (int i = 0; i < features_n && theme->feature; i++)
+        if (service_file_has(&(struct service_file){.features = FEATURE(i)}, theme->feature))
+            db->features = FEATURE(i);
+}
+
 static void draw_service(struct author *a, struct stack_file *file, int role)
 {
     static const int present_percent[SERVICES] = {
@@ -67,7 +84,7 @@ static void draw_service(struct author *a, struct stack_file *file, int role)
     struct service_file *s = &file->services[role];
     *s = (struct service_file){.present = chance(a, present_percent[role]), .needs = -1};
     s->starts_ms = starts_ms[below(a, ARRAY_SIZE(starts_ms))];
-    if (role == JOB && a->actions_n[JOBS] > 0)
+    if (role == JOB && (a->actions_n[JOBS] > 0 || (a->theme && a->theme->needs & A_JOB)))
         s->present = true;
     if (role == JOB && chance(a, 60))
         s->starts_ms = 12000;
@@ -75,6 +92,8 @@ static void draw_service(struct author *a, struct stack_file *file, int role)
     s->names_volume = chance(a, 60);
     s->storage = chance(a, storage_percent[role]) ? draw_storage(a, file->stack) : NO_STORAGE;
     s->copies = s->storage == NAMED && chance(a, a->copies_percent) ? 2 : 0;
+    if (a->theme && role == DB && file->stack == 0)
+        fit_to_theme(a->theme, s);
     s->replicas = 1;
     if (role != MIGRATE && role != SIDECAR && (!s->storage || storage_is_per_slot(s->storage)))
         s->replicas += chance(a, 30);
@@ -210,7 +229,8 @@ static void draw_fault(struct author *a, struct step *step)
     static const unsigned victims[] = {0, ITS_NODE, ITS_NODE, ITS_NODE, THE_LEADER};
     step->lasts_ms = chance(a, 4) ? FAULT_MAX_MS : ONE_OF(a, lasts_ms);
     step->endures = chance(a, 70);
-    if (step->action->group == FAULTS && strstr(step->action->text, "<node>"))
+    if (step->action->group == FAULTS && strstr(step->action->text, "<node>") &&
+        !step->action->needs)
         step->needs = ONE_OF(a, victims) | (chance(a, 70) ? NO_OUTAGE : 0);
 }
 
@@ -225,14 +245,14 @@ static struct step *add_step(struct author *a, const struct action *action)
     if (action->effects & WITH_FILE)
         step->file = draw_next_file(a, a->stack);
     step->file.is_pushed = action->group == GIT;
-    step->about.service = action->needs & A_JOB ? JOB : ONE_OF(a, roles);
+    step->about.service = action->needs & A_JOB ? JOB : a->is_at_theme ? DB : ONE_OF(a, roles);
     for (int role = 0; role < SERVICES; role++)
         if (step->file.services[role].present && step->file.services[role].defect != WORKS)
             step->about.service = role;
     step->about.node = below(a, NODES);
     step->about.number = below(a, REPLICAS_MAX + 1) ?: below(a, REPLICAS_MAX + 1);
     step->is_blind = chance(a, 10);
-    step->follows = chance(a, 40);
+    step->follows = chance(a, 40) && !a->is_at_theme;
     draw_fault(a, step);
     step->pause_ms = ONE_OF(a, pauses_ms);
     step->waits = !chance(a, a->hasty_percent);
@@ -274,6 +294,8 @@ static const struct action *draw_action(struct author *a)
         [DISASTERS] = 10};
     if (chance(a, 14))
         return &settling;
+    if (a->theme && chance(a, 14))
+        return a->theme;
     if (chance(a, 4))
         return &taking_advice;
     if (a->files[a->stack].services[APP].features & FEATURE(AUTOSCALES) && chance(a, 12))
@@ -303,6 +325,7 @@ static void add_preparation(struct author *a, const struct action *action, bool 
     step->waits = true;
     step->dies_ms = 0;
     step->is_blind = step->trespasses = false;
+    step->pause_ms = action->effects & RUNS_JOB ? 1000 : step->pause_ms;
     if (action->begin) {
         step->needs = ITS_NODE;
         step->lasts_ms = 15000;
@@ -356,11 +379,15 @@ static void add_random_step(struct author *a)
 {
     const struct action *action = a->later && chance(a, 40) ? steal(&a->later) : draw_action(a);
     a->stack = chance(a, 60) ? a->stack : (STACKS - below(a, a->stacks_n)) % STACKS;
+    a->is_at_theme = action == a->theme;
+    a->stack = a->is_at_theme ? 0 : a->stack;
     if (a->files[a->stack].release == 0)
         add_step(a, &commands[0]);
     check(action);
     if (action->storage && !has_storage(a, action->storage))
         return;
+    if (a->is_at_theme && chance(a, 50))
+        add_step(a, &settling);
     const bool is_prepared = prepare_for(a, action);
     struct step *step = add_step(a, action);
     step->follows |= is_prepared;
@@ -371,6 +398,11 @@ static void add_random_step(struct author *a)
                       ? 20
                       : 60))
         add_mishap(a, step);
+    /* What was done to data must hold for the next task too. */
+    if (action->effects & (MOVES | RESTORES | GIVES_UP) && chance(a, 35)) {
+        add_step(a, &settling);
+        add_preparation(a, find_action(a, "restart <service>", NULL), true);
+    }
     /* A service whose update has failed gets a new task. */
     if (step->file.services[step->about.service].defect != WORKS && chance(a, 60))
         add_preparation(a, find_action(a, "scale -d", NULL), true);
@@ -382,6 +414,18 @@ static void choose_actions(struct author *a, const struct action *table, const i
         if (chance(a, percent[action->group] *
                           (action->effects & (MOVES | RESTORES | GIVES_UP) ? 2 : 1)))
             a->actions[action->group][a->actions_n[action->group]++] = action;
+}
+
+static const struct action *draw_theme(struct author *a)
+{
+    const struct action *const tables[] = {commands, faults}, *found = NULL;
+    int n = 0;
+    for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
+        for (const struct action *action = tables[i]; action->text; action++)
+            if ((action->effects & GIVES_UP || (action->begin && action->needs)) &&
+                below(a, ++n) == 0)
+                found = action;
+    return found;
 }
 
 void story_draw(uint64_t seed, struct story *ret)
@@ -414,6 +458,7 @@ void story_draw(uint64_t seed, struct story *ret)
     a.copies_percent = chance(&a, 40) ? 80 : 0;
     a.heir_percent = chance(&a, 25) ? 40 : 0;
     a.stacks_n = 1 + below(&a, STACKS);
+    a.theme = chance(&a, 70) ? draw_theme(&a) : NULL;
     *ret = (struct story){.seed = seed};
     while (ret->n < STEPS)
         add_random_step(&a);

@@ -103,8 +103,7 @@ static bool is_left_available(const struct box *b, struct permit_object who)
 
 static void judge_stop(const struct box *b, struct permit_object who, int exit_code)
 {
-    const unsigned exceptions =
-        PERMIT(LOST_NODE) | PERMIT(NO_LEASE) | PERMIT(BACKUP_STOP) | PERMIT(DISK_QUOTA);
+    const unsigned exceptions = PERMIT(LOST_NODE) | PERMIT(NO_LEASE) | PERMIT(BACKUP_STOP);
     (void)exit_code;
     if (!b->serves || b->asleep_run == b->run || machine_is_in_shutdown(b->machine) ||
         permit_find(PERMIT(ASKED_STOP), who))

@@ -216,8 +216,8 @@ void data_on_read(const struct box *b, const char *rows, bool at_start)
 {
     struct followed_data *d = entry_of(b);
     const struct copy *copy = mirror_below(b);
-    /* Nothing is written to the frozen copy of a node that is cut off. */
-    if ((copy && copy->device.status.frozen) || is_replaced(d, b))
+    /* Nothing is written to the copy of a node that is cut off, or that is being removed. */
+    if ((copy && !mirror_takes_writes(copy)) || is_replaced(d, b))
         return;
     const struct row_set found = parse_rows(d, rows);
     const int64_t missing = last_missing(&d->rows, &found);
@@ -266,7 +266,7 @@ static void judge_writers(const struct followed_data *d, const struct box *b)
     }
     const bool is_near = other && other->machine == b->machine;
     const struct permit *permit = NULL;
-    if (!is_near && (d->kind == ANONYMOUS || d->kind == SHARED || mirror_below(b)))
+    if (!is_near)
         permit = permit_on(PERMIT(CUT_OFF), d, b->machine)
                      ?: permit_on(PERMIT(CUT_OFF), d, other ? other->machine : ANY);
     if (!violates(CHECK_ONE_WRITER, !other, permit))
@@ -361,8 +361,7 @@ static void on_data_step(const struct step *step)
                 on_deletion(d, step);
             else if (action->effects & GIVES_UP)
                 permit_loss(d, PERMIT_GIVEN_UP, &no_rows, step);
-            if (action->effects & GIVES_UP && action->needs & THE_SECOND_COPY &&
-                outage_is_on(d->machine))
+            if (action->effects & GIVES_UP && outage_is_on(d->machine))
                 permit_grant(PERMIT_CUT_OFF, ON_MACHINE(stack, role, d->machine), step);
             if (action->effects & RESTORES)
                 permit_loss(d, PERMIT_RESTORED, &d->saved[action->medium], step);

@@ -19,7 +19,6 @@ static struct run_history {
     int failed_release;  /* whose rollout has been paused or rolled back; 0: none */
     int64_t last_task;   /* that the service had by then */
     int restarts_due;
-    bool may_be_removed;
 } histories[STACKS][SERVICES];
 
 static int64_t schemas[STACKS];
@@ -54,7 +53,8 @@ static void on_run_deploy(const struct stack_file *file, const struct step *step
             permit_run(file->stack, role, step);
         if (may_change || h->failed_release == release)
             permit_grant(PERMIT_ASKED_RETRY, OF_SERVICE(file->stack, role), step);
-        h->may_be_removed |= file->guess;
+        if (role == MIGRATE && file->guess)
+            permit_grant(PERMIT_ASKED_END, OF_SERVICE(file->stack, role), step);
     }
 }
 
@@ -70,7 +70,8 @@ static void on_run_step(const struct step *step)
             (effects & RETRIES &&
              histories[stack][role].failed_release <= census_release(stack, role)))
             permit_grant(PERMIT_ASKED_RETRY, OF_SERVICE(stack, role), step);
-        histories[stack][role].may_be_removed |= effects & REMOVES;
+        if (role == MIGRATE && effects & REMOVES)
+            permit_grant(PERMIT_ASKED_END, OF_SERVICE(stack, role), step);
     }
 }
 
@@ -95,9 +96,8 @@ static void note_failure(int stack, int role)
          later++)
         if (h->tasks[later] > 0 && releases_service(stack, role, later)->defect != WORKS)
             h->failed_release = later;
-    if (has_failed && releases_any(stack, role)->storage)
+    if (has_failed && releases_service(stack, role, release)->storage)
         permit_grant(PERMIT_KEPT_REVISION, OF_SERVICE(stack, role), NULL);
-    h->may_be_removed &= !guarantees_know_service(stack, role);
 }
 
 static void judge_schedule(const struct job_info *job)
@@ -155,14 +155,16 @@ static void judge_run(const struct box *b, struct permit_object who)
 {
     struct run_history *h = &histories[who.stack][who.role];
     const struct service_file *file = releases_service(who.stack, who.role, b->does.release);
-    /* A task that has failed is restarted, and a schedule asks by itself. */
-    const bool is_due = b->starts > 1
-                            ? !str_equal(completed_ids[b - world->boxes], b->id)
-                            : h->tasks[b->does.release] < file->replicas || h->restarts_due > 0 ||
-                                  service_file_has(file, "schedule:");
+    /* A schedule asks by itself. */
+    const bool is_due = b->starts == 1 && (h->tasks[b->does.release] < file->replicas ||
+                                           service_file_has(file, "schedule:"));
+    const bool is_restart = b->starts > 1 ? !str_equal(completed_ids[b - world->boxes], b->id)
+                                          : !is_due && h->restarts_due > 0;
     if (h->restarts_due > 0 && (b->starts > 1 || h->tasks[b->does.release] >= file->replicas))
         h->restarts_due--;
-    struct permit *permit = is_due || b->starts > 1 ? NULL : find_run_permit(who);
+    struct permit *permit = is_restart                ? permit_grant(PERMIT_RESTART, who, NULL)
+                            : is_due || b->starts > 1 ? NULL
+                                                      : find_run_permit(who);
     if (violates(CHECK_RUNS_ONCE, is_due, permit))
         violation(who.role == JOB ? "reruns-job" : "reruns-migration",
                   "release %lld of %s runs again in %s", (long long)b->does.release,
@@ -200,8 +202,10 @@ static void on_run_exit(const struct box *b, struct permit_object who, int exit_
         h->restarts_due += !b->signal || machine_is_in_shutdown(b->machine);
     if (b->does.migrates && exit_code == 0)
         schemas[who.stack] = MAX(schemas[who.stack], b->does.release);
-    if (b->does.migrates && !h->may_be_removed && !machine_is_in_shutdown(b->machine) &&
-        violates(CHECK_MIGRATION_WHOLE, !b->signal, permit_find(PERMIT(LOST_RUN), who)))
+    if (b->does.migrates && machine_is_in_shutdown(b->machine))
+        permit_grant(PERMIT_ASKED_END, who, NULL);
+    if (b->does.migrates && violates(CHECK_MIGRATION_WHOLE, !b->signal,
+                                     permit_find(PERMIT(LOST_RUN) | PERMIT(ASKED_END), who)))
         violation("cuts-off-migration", "release %lld of %s is stopped halfway",
                   (long long)b->does.release, b->does.service);
 }

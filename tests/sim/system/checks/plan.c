@@ -113,12 +113,12 @@ static void judge_task_plan(const struct task_info *t, int role, const struct pe
     bool is_new = true;
     for (size_t i = 0; i < planned.tasks.tasks_n; i++)
         is_new &= planned.tasks.tasks[i].id != t->id;
-    if (!permit && is_new && node && !places_at_once(&planned.step->file))
+    /* The plan does not say where the tasks of a service start once its wait is over. */
+    if (!permit &&
+        (strstr(planned.output, wait) || (is_new && node && !places_at_once(&planned.step->file))))
         permit =
             permit_grant(PERMIT_PLACED_LATER, OF_SERVICE(planned.step->about.stack, role), NULL);
-    /* The plan does not say where the tasks of a service start once its wait is over. */
-    if (!strstr(planned.output, wait) &&
-        violates(CHECK_AS_PLANNED, is_new ? node && str_starts(node, t->node) : !node, permit))
+    if (violates(CHECK_AS_PLANNED, is_new ? node && str_starts(node, t->node) : !node, permit))
         violation("task-differs-from-plan", "%s %s on %s, which the plan does not say", t->name,
                   is_new ? "has a new task" : "keeps its task", t->node);
 }

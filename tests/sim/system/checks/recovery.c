@@ -62,7 +62,7 @@ static const char *find_fault(int stack, int role)
         return count_serving(name) < s->replicas ? "down-unexplained" : "runs-unwanted";
     for (const struct box *b = NULL; (b = next_running(name, b));)
         if (b->does.release != census_release(stack, role))
-            return "runs-other-release";
+            return census_has_note(stack, role, "rollout_paused") ? NULL : "runs-other-release";
     return census_is_changing(stack, role) && !census_has_operation(stack) ? "never-settles" : NULL;
 }
 

@@ -11,13 +11,14 @@ struct lineup {
 };
 
 static struct undo_state {
-    struct lineup worked; /* the last that was seen to work, if no person has gone back since */
-    struct lineup target; /* what @worked was at the last deploy that changed something */
-    int deploys;          /* that may have changed something since @worked */
-    bool is_exact;        /* only one deploy lies between @target and now */
-    struct lineup first;  /* that each service has been seen to run */
-    struct lineup before; /* the last rollback */
-    bool is_alone;        /* nothing else was changing the stack's files then */
+    struct lineup worked;   /* the last that was seen to work, if no person has gone back since */
+    struct lineup target;   /* what @worked was at the last deploy that changed something */
+    int deploys;            /* that may have changed something since @worked */
+    bool is_exact;          /* only one deploy lies between @target and now */
+    struct lineup first;    /* that each service has been seen to run */
+    struct lineup unproven; /* after the last rollback whose command failed */
+    struct lineup before;   /* the last rollback */
+    bool is_alone;          /* nothing else was changing the stack's files then */
     bool was_spared[SERVICES][RELEASES_MAX]; /* it ran no task, or its failures were ignored */
 } undo[STACKS];
 
@@ -36,7 +37,8 @@ static bool goes_back(int role)
     return role != MIGRATE && role != JOB;
 }
 
-/* Whether one file has the releases of all services of @lineup but those in the set @except. */
+/* Whether one file has the releases of all services of @lineup but those in the set @except. A
+ * deploy without --prune leaves the older services that its file lacks. */
 static bool is_one_deploy(int stack, const struct lineup *lineup, unsigned except)
 {
     for (int number = 1; number < RELEASES_MAX; number++) {
@@ -44,8 +46,9 @@ static bool is_one_deploy(int stack, const struct lineup *lineup, unsigned excep
         bool fits = file != NULL;
         for (int role = 0; role < SERVICES && fits; role++)
             fits = !goes_back(role) || !lineup->releases[role] || except & 1U << role ||
-                   (file->services[role].present &&
-                    file->services[role].release == lineup->releases[role]);
+                   (file->services[role].present
+                        ? file->services[role].release == lineup->releases[role]
+                        : lineup->releases[role] < number);
         if (fits)
             return true;
     }
@@ -123,14 +126,21 @@ static void judge_target(int stack, int role, int release, int before)
     const struct undo_state *u = &undo[stack];
     const struct service_file *file = releases_service(stack, role, release);
     const int target = u->target.ids[role] == u->before.ids[role] ? u->target.releases[role] : 0;
-    const bool has_failed = file->defect != WORKS && !u->was_spared[role][release] &&
-                            !service_file_has(file, "failure_action: continue");
-    bool holds = release == before || (goes_back(role) && !has_failed);
+    const bool is_defective = release != before && file->defect != WORKS;
+    bool holds = release == before || goes_back(role);
     if (goes_back(role) && target && before > target)
         holds &= u->is_exact ? release == target : release >= target && release <= before;
-    if (violates(CHECK_ROLLBACK_TARGET, holds, NULL))
-        violation("rollback-misses-target", "%s goes from release %d to %d, and %d has worked",
-                  role_title(stack, role), before, release, target);
+    const struct permit *permit =
+        holds && is_defective &&
+                (u->was_spared[role][release] || service_file_has(file, "failure_action: continue"))
+            ? permit_grant(PERMIT_UNJUDGED, OF_SERVICE(stack, role), NULL)
+            : NULL;
+    if (violates(CHECK_ROLLBACK_TARGET, holds && !is_defective, permit))
+        violation(!is_defective && target && target == u->unproven.releases[role]
+                      ? "rollback-skips-late-rollback"
+                      : "rollback-misses-target",
+                  "%s goes from release %d to %d, and %d has worked", role_title(stack, role),
+                  before, release, target);
 }
 
 static void judge_rollback(const struct user_command *c)
@@ -158,6 +168,8 @@ static void judge_rollback(const struct user_command *c)
     for (int role = 0; role < SERVICES && c->status <= 1; role++)
         if (now.releases[role])
             judge_target(stack, role, now.releases[role], u->before.releases[role]);
+    if (c->status != 0)
+        u->unproven = now;
 }
 
 const struct watcher rollback_watcher = {.on_step = on_undo_step,

@@ -19,8 +19,6 @@ static struct allowance {
     bool is_proven; /* that census came after the limit */
 } allowances[STACKS][2][RESOURCE_KINDS];
 
-static bool has_disk_quota[STACKS];
-
 static int quota_stack(const struct step *step)
 {
     return strstr(step->action->text, "--token") ? TENANT : step->about.stack;
@@ -31,20 +29,10 @@ static struct allowance *allowances_of(const struct step *step)
     return allowances[quota_stack(step)][strstr(step->action->text, "--token") != NULL];
 }
 
-static void permit_disk_stops(void)
-{
-    FOR_EACH_SERVICE (stack, role)
-        if (has_disk_quota[stack])
-            permit_grant(PERMIT_DISK_QUOTA, OF_SERVICE(stack, role), NULL);
-}
-
 static void on_tenant_step(const struct step *step)
 {
-    if (step->action->effects & SETS_QUOTA) {
+    if (step->action->effects & SETS_QUOTA)
         memset(allowances_of(step), 0, RESOURCE_KINDS * sizeof(struct allowance));
-        has_disk_quota[quota_stack(step)] |= strstr(step->action->text, "disk=") != NULL;
-        permit_disk_stops();
-    }
 }
 
 static int64_t argument_of(const struct user_command *c, const char *key)
@@ -74,7 +62,6 @@ static void on_tenant_command(const struct user_command *c, enum result result)
                !commands_are_running()) {
         allowances_of(step)[OF_TASKS].limit = argument_of(c, "tasks=");
         allowances_of(step)[OF_MEMORY].limit = argument_of(c, "memory=");
-        has_disk_quota[quota_stack(step)] &= !(step->action->effects & DESTROYS);
     }
 }
 
@@ -108,7 +95,6 @@ static void judge_allowance(int stack, enum resource_kind kind, struct allowance
 
 static void judge_quotas(void)
 {
-    permit_disk_stops();
     for (int i = 0; i < STACKS * 2; i++)
         for (enum resource_kind kind = 0; kind < RESOURCE_KINDS; kind++)
             if (allowances[i / 2][i % 2][kind].limit)
