@@ -5,13 +5,18 @@
 #define DEPLOY "deploy --yes -f app/compose.yaml"
 #define MOUNT  "volumes: ['data:/data'],"
 
-static void deploy_pair(int release, const char *first, const char *second)
+static void write_pair(int release, const char *first, const char *second)
 {
     compose("app",
             "volumes: {data: {}}\nservices:\n"
             "  a: {%s image: a, environment: {SERVICE: a, RELEASE: %d}}\n"
             "%s b: {%s image: b, environment: {SERVICE: b, RELEASE: %d}}\n",
             first, release, second ? " " : "#", str_or_empty(second), release);
+}
+
+static void deploy_pair(int release, const char *first, const char *second)
+{
+    write_pair(release, first, second);
     succeeds(N1, DEPLOY);
 }
 
@@ -41,6 +46,15 @@ STAGED_RUN(known_a_rollback_gives_a_volume_a_second_writer)
     expect(next_running("a", NULL)->does.release == 1 && serving("b") == 1);
 }
 
+STAGED_RUN(known_a_partial_deploy_gives_a_volume_a_second_writer)
+{
+    form_cluster_of(1);
+    deploy_pair(1, MOUNT, NULL);
+    write_pair(2, "", MOUNT);
+    succeeds(N1, "deploy --strict --service b -f app/compose.yaml");
+    expect(next_running("a", NULL)->does.release == 1 && serving("b") == 1);
+}
+
 STAGED_RUN(known_a_rollback_skips_the_release_of_a_late_rollback)
 {
     form_cluster_of(3);
@@ -54,22 +68,14 @@ STAGED_RUN(known_a_rollback_skips_the_release_of_a_late_rollback)
     exits(1, N1, "rollback app");
     machine_start(N2);
     within(60, serving("a") == 1 && next_running("a", NULL)->does.release == 1);
-    pass_time(5000);
+    pass_time(1000);
     machine_cut_power(N2);
-    pass_time(6000);
+    pass_time(4000);
     machine_start(N2);
     pass_time(3000);
     deploy_pair(3, MOUNT, NULL);
     succeeds(N1, "rollback app");
     expect(next_running("a", NULL)->does.release == 2);
-}
-
-static void cut_second_node_off(bool cut)
-{
-    for (int other = N1; other <= N3; other += 2) {
-        wire_cut(N2, other, cut);
-        wire_cut(other, N2, cut);
-    }
 }
 
 STAGED_RUN(known_the_first_anonymous_volume_of_a_lost_node_is_not_reported)
@@ -84,12 +90,12 @@ STAGED_RUN(known_the_first_anonymous_volume_of_a_lost_node_is_not_reported)
     world->registry_away = true;
     pass_time(1000);
     expect(!running("shop.db"));
-    cut_second_node_off(true);
+    wires_cut_off(N2, true);
     world->registry_away = false;
     within(10, serving("shop.db") == 1);
     succeeds(N1, "node activate n1");
     within(30, serving("shop.db") == 2);
-    cut_second_node_off(false);
+    wires_cut_off(N2, false);
     pass_time(20000);
     expect(data_is_on_a_disk("shop.db 1 0\n"));
     expect(!lines(wherry(N1, "status --json")->output, "started_without_data"));

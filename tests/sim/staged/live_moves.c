@@ -231,14 +231,6 @@ STAGED_RUN(live_moves_keep_the_memory_whenever_a_daemon_is_killed)
 
 ALSO_WITH_NAMED_VOLUME(live_moves_keep_the_memory_whenever_a_daemon_is_killed)
 
-static void isolate(int machine, bool cut)
-{
-    for (int other = N1; other <= N3; other++) {
-        wire_cut(machine, other, cut && other != machine);
-        wire_cut(other, machine, cut && other != machine);
-    }
-}
-
 STAGED_RUN(live_moves_never_run_on_both_sides_of_a_partition)
 {
     begin_with("", "x-wherry: {failover: never}");
@@ -246,9 +238,9 @@ STAGED_RUN(live_moves_never_run_on_both_sides_of_a_partition)
     for (int round = 0; round < 16; round++) {
         const int from = db()->machine, to = (from + 1) % 3, victim = round % 2 ? from : to;
         begin_move(from, to, round / 2 * INT64_C(100) + world_below(100));
-        isolate(victim, true);
+        wires_cut_off(victim, true);
         pass_time(20000);
-        isolate(victim, false);
+        wires_cut_off(victim, false);
         pass_time(20000);
         within(30, has_settled());
     }
@@ -271,9 +263,9 @@ STAGED_RUN(live_moves_kill_the_old_task_if_the_new_node_is_lost_in_the_restore)
 {
     const int home = begin_with("", ""), to = (home + 1) % 3;
     const int64_t memory = begin_until_restored(to)->memory;
-    isolate(to, true);
+    wires_cut_off(to, true);
     pass_time(30000);
-    isolate(to, false);
+    wires_cut_off(to, false);
     pass_time(10000);
     within(30, has_settled());
     /* It may have written to a named volume, which must not lose that. */
@@ -286,12 +278,12 @@ STAGED_RUN(live_moves_are_not_undone_by_a_daemon_that_starts_from_an_old_state)
 {
     const int home = begin_with("", ""), to = (home + 1) % 3;
     const int64_t memory = begin_until_restored(to)->memory;
-    isolate(home, true);
+    wires_cut_off(home, true);
     daemon_signal(home, SIGKILL);
     pass_time(200);
     daemon_start(home);
     pass_time(30000);
-    isolate(home, false);
+    wires_cut_off(home, false);
     within(30, has_settled());
     expect(db()->machine == to && db()->memory == memory);
 }

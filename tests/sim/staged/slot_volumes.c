@@ -40,10 +40,7 @@ static int begin_with_db(const char *keys)
 static void isolate(int machine, bool cut)
 {
     data_permit_failovers();
-    for (int other = N1; other <= N3; other++) {
-        wire_cut(machine, other, cut && other != machine);
-        wire_cut(other, machine, cut && other != machine);
-    }
+    wires_cut_off(machine, cut);
 }
 
 STAGED_RUN(slot_volumes_with_failover_never_outlast_a_drain_of_their_lost_node)

@@ -5,14 +5,6 @@
 #define ON_N3                                                                                      \
     "deploy: {placement: {constraints: [node.hostname == n3]}}, x-wherry: {failover: never}"
 
-static void isolate_n3(bool cut)
-{
-    for (int other = N1; other <= N2; other++) {
-        wire_cut(N3, other, cut);
-        wire_cut(other, N3, cut);
-    }
-}
-
 static bool has_state(const char *state)
 {
     return lines(wherry(N1, "ps --format {state} app.web")->output, "^%s$", state) == 1;
@@ -35,11 +27,11 @@ static void kill_on_full_disk(const char *restart, int64_t full_ms)
 static void boot_alone(void)
 {
     machine_cut_power(N3);
-    isolate_n3(true);
+    wires_cut_off(N3, true);
     world->machines[N3].disk_full = false;
     machine_start(N3);
     within(30, running("web") == 1);
-    isolate_n3(false);
+    wires_cut_off(N3, false);
 }
 
 STAGED_RUN(stale_state_does_not_hide_a_task_that_runs_again)

@@ -140,14 +140,6 @@ STAGED_RUN(a_witness_has_no_keys_to_recover_a_cluster_with)
 
 /* --- losses ----------------------------------------------------------------------------------- */
 
-static void set_cut_off(int machine, bool cut)
-{
-    for (int other = N1; other <= WITNESS; other++) {
-        wire_cut(machine, other, cut);
-        wire_cut(other, machine, cut);
-    }
-}
-
 static bool leader_is(const char *name)
 {
     return lines(wherry(WITNESS, "status --format leader={leader}")->output, "^leader=%s$", name);
@@ -159,15 +151,15 @@ STAGED_RUN(a_witness_that_wins_an_election_hands_over_to_a_full_node)
     deploy();
     expect(leader_is("n1"));
     /* N2 misses a change, so only the witness can win once N1 is gone. */
-    set_cut_off(N2, true);
+    wires_cut_off(N2, true);
     succeeds(N1, "scale --detach app.web=5");
-    set_cut_off(N1, true);
+    wires_cut_off(N1, true);
     within(20, leader_is(""));
     wire_cut(N2, WITNESS, false);
     wire_cut(WITNESS, N2, false);
     within(30, leader_is("n2"));
 
-    set_cut_off(N1, false);
+    wires_cut_off(N1, false);
     within(20, voters_up(N1) == 3);
     succeeds(WITNESS, "scale --detach app.web=3");
 }

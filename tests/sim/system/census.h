@@ -77,7 +77,7 @@ const struct git_source_info *census_git(int stack);
  * @reason is NULL, the problem must have that reason code. */
 bool census_has_problem(int stack, int role, const char *reason);
 
-/* Return true if "wherry status" has a note with that @reason code about this service. */
+/* Return true if "wherry status" has a note about this service, likewise. */
 bool census_has_note(int stack, int role, const char *reason);
 
 /* Return true if "wherry status" reports a problem with the volume @name. */

@@ -161,6 +161,9 @@ int64_t wires_step(void);
 /* Make the way from @from to @to lose everything, or work again. */
 void wire_cut(int from, int to, bool cut);
 
+/* Do that to all ways from and to @machine. */
+void wires_cut_off(int machine, bool cut);
+
 /* The daemon of @machine is gone. Its peers hear of that at once, unless it went @silently. */
 void wires_on_down(int machine, bool silently);
 

@@ -23,8 +23,8 @@ static struct choice {
     {"stack", "shop", 0},
     {"service", "shop.db", 0},
     {"task", "shop.db.1", 0},
-    {"task-id", "1", 0},
-    {"container", "t1", 0},
+    {"task-id", "999999999", 0},
+    {"container", "t999999999", 0},
     {"awake", "", 0}, /* the task's ID, if a command in it would not wake it */
     {"node", "n1", 0},
     {"node-id", "1", 0},
@@ -112,7 +112,7 @@ const char *neighbours_find(const char *text, const char *request)
             if ((at > text && isalnum((unsigned char)at[-1])) || isalnum((unsigned char)*end))
                 continue;
             cleanup_free char *name = name_around(text, at, end);
-            if (!strstr(request, name) && !was_pushed(name))
+            if (!strstr(request, name) && !was_pushed(name) && !str_starts(name, "tenant--"))
                 return steal(&name);
         }
     return NULL;

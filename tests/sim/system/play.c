@@ -100,6 +100,18 @@ void create_tokens(void)
         0, "token create -q --role deployer --stack tenant --domain tenant.test tenant"));
 }
 
+/* A deploy would take a path that does not exist for a directory of its project. */
+static void create_host_paths(void)
+{
+    FOR_EACH_SERVICE (stack, role)
+        for (int machine = 0; machine < NODES; machine++) {
+            cleanup_free char *path = placeholders_text(
+                "/srv/<volume>", &(struct placeholders){.stack = stack, .service = role});
+            cleanup_free char *outside = machine_path(machine, path);
+            check(file_mkdirs(outside, 0755, NULL) == 0);
+        }
+}
+
 static void form_cluster(void)
 {
     for (int machine = 0; machine < NODES; machine++) {
@@ -350,6 +362,8 @@ void play(const struct story *story, FILE *to, bool verbose)
     world->verbose = verbose;
     is_story = true;
     machines_create(NODES);
+    if (story->has_host_paths)
+        create_host_paths();
     form_cluster();
     world->has_reflinks = story->has_reflinks;
     for (int machine = 0; machine < NODES; machine++)

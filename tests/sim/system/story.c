@@ -465,6 +465,7 @@ void story_draw(uint64_t seed, struct story *ret)
     ret->has_reflinks = chance(&a, 40);
     ret->sync_ms = chance(&a, 35) ? 10 : 0;
     ret->ends_with_wrong_calls = chance(&a, 15);
+    ret->has_host_paths = chance(&a, 60) || (a.theme && a.theme->storage == HOST_PATH);
 }
 
 void story_fit_for_replay(struct story *story)
@@ -480,6 +481,6 @@ void story_fit_for_replay(struct story *story)
             story->steps[n++] = *s;
     }
     story->n = n;
-    story->has_reflinks = false;
+    story->has_reflinks = story->has_host_paths = false;
     story->ends_with_wrong_calls = true;
 }

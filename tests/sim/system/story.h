@@ -170,6 +170,7 @@ struct story {
     struct step steps[STEPS_MAX];
     size_t n;
     bool has_reflinks;
+    bool has_host_paths; /* they exist on all machines before the first deploy */
     int sync_ms; /* of all disks; without any, no power cut falls between a write and its sync */
     bool ends_with_wrong_calls;
 };

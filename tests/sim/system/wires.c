@@ -115,6 +115,14 @@ void wire_cut(int from, int to, bool cut)
     world->wires_changed = true;
 }
 
+void wires_cut_off(int machine, bool cut)
+{
+    for (int other = 0; other < MACHINES; other++) {
+        wire_cut(machine, other, cut && other != machine);
+        wire_cut(other, machine, cut && other != machine);
+    }
+}
+
 void wires_on_down(int machine, bool silently)
 {
     world->machines[machine].listens = false;

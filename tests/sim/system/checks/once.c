@@ -64,8 +64,14 @@ static void on_run_step(const struct step *step)
     FOR_EACH_SERVICE (stack, role) {
         if (!step_concerns(step, stack, role))
             continue;
-        if ((role == MIGRATE && effects & MIGRATES) || (role == JOB && effects & RUNS_JOB))
+        /* A deploy that is under way may create a removed one again. */
+        const unsigned renews = guarantees_are_alone(stack) ? 0 : REMOVES;
+        if ((role == MIGRATE && effects & (MIGRATES | renews)) ||
+            (role == JOB && effects & (RUNS_JOB | renews)))
             permit_run(stack, role, step);
+        if (step->action->group == DISASTERS && effects & UPDATES &&
+            histories[stack][role].unfinished)
+            permit_grant(PERMIT_LOST_RUN, OF_SERVICE(stack, role), step)->uses = REPLICAS_MAX;
         if (effects & (ROLLS_BACK | UPDATES) ||
             (effects & RETRIES &&
              histories[stack][role].failed_release <= census_release(stack, role)))
@@ -197,7 +203,7 @@ static void on_run_exit(const struct box *b, struct permit_object who, int exit_
         h->completed[b->does.release] = true;
         str_fill(completed_ids[b - world->boxes], sizeof(completed_ids[0]), b->id);
     }
-    /* The job of stacks.c has one restart, which comes on another node if its own leaves. */
+    /* The restart of a job comes on another node if its own leaves. */
     if (who.role == JOB && exit_code != 0 && b->starts == 1)
         h->restarts_due += !b->signal || machine_is_in_shutdown(b->machine);
     if (b->does.migrates && exit_code == 0)

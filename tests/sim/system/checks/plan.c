@@ -74,7 +74,7 @@ static const struct service_info *find_listed(const struct service_list_reply *l
     return NULL;
 }
 
-static void judge_service_plan(const char *name, const struct permit *permit)
+static void judge_service_plan(const char *name, bool scales, const struct permit *permit)
 {
     const struct service_info *before = find_listed(&planned.services, name);
     const struct service_info *now = find_listed(&census.services, name);
@@ -91,7 +91,8 @@ static void judge_service_plan(const char *name, const struct permit *permit)
     const bool is_alike = find_item("leave", name)
                               ? str_equal(done, "keep")
                               : str_equal(done, "scale") &&
-                                    (find_item("update", name) || now->spec.autoscale.max > 0);
+                                    (find_item("update", name) || now->spec.autoscale.max > 0 ||
+                                     (now->spec.sidecar && scales));
     if (violates(CHECK_AS_PLANNED, find_item(done, name) || is_alike || is_setting, permit))
         violation("deploy-differs-from-plan", "the plan does not say '%s %s'", done, name);
 }
@@ -157,8 +158,9 @@ static void judge_plan(const struct user_command *c)
             violation("deploy-differs-from-plan", "the plan does not say 'convert %s'", volume);
         const bool scales =
             releases_any(stack, role == SIDECAR ? APP : role)->features & FEATURE(AUTOSCALES);
-        judge_service_plan(role_title(stack, role), permit_unless(planned.is_alone, stack, role));
-        judge_service_plan(renamed, permit_unless(planned.is_alone, stack, role));
+        judge_service_plan(role_title(stack, role), scales,
+                           permit_unless(planned.is_alone, stack, role));
+        judge_service_plan(renamed, scales, permit_unless(planned.is_alone, stack, role));
         for (const struct task_info *t = NULL; role != JOB && (t = census_task(stack, role, t));)
             if (str_equal(t->desired, "run") && census_service(stack, role) &&
                 role != planned.converted && t->revision == census_service(stack, role)->revision)

@@ -38,6 +38,10 @@ static bool is_explained(int stack, int role)
 static bool waits_for_problem(int stack, int role)
 {
     const int needed = role == SIDECAR ? APP : role == APP ? releases_any(stack, APP)->needs : -1;
+    for (int other = 0; other < SERVICES; other++)
+        if (census_has_operation(stack) && census_has_note(stack, role, NULL) &&
+            is_explained(stack, other))
+            return true;
     return needed >= 0 && census_service(stack, role) &&
            (is_explained(stack, needed) || waits_for_problem(stack, needed));
 }
