@@ -168,11 +168,27 @@ static bool sleeper_is_resting(const struct sleeper *s)
     return s && s->awaited_fd && s->state != SLEEPER_STOPPING && s->agent->stop.verdict == GATE_GO;
 }
 
+/* After a failover, it would run beside its replacement, or write to data that was left behind. */
+static bool is_superseded(const struct agent_view *a)
+{
+    struct task *tasks;
+    size_t n;
+    bool found = false;
+    if (!a->spec.single && !spec_writes_storage(&a->spec))
+        return false;
+    store_list(a->daemon->store, TABLE_TASK, BY_SERVICE_ID, a->task.service_id, &tasks, &n);
+    for (size_t i = 0; i < n; i++)
+        found |= tasks[i].slot == a->task.slot && tasks[i].node_id != a->task.node_id &&
+                 tasks[i].desired != DESIRED_READY && tasks[i].id > a->task_id;
+    record_free_list(&task_type, tasks, n);
+    return found;
+}
+
 /* It must answer the requests that have woken it before it ends. */
 static bool sleeper_delays_end(const struct sleeper *s)
 {
     return sleeper_is_hidden(s) && !s->agent->row_gone && !s->agent->halted &&
-           (s->wanted_ms || (s->hold && packet_hold_has_any(s->hold)));
+           (s->wanted_ms || (s->hold && packet_hold_has_any(s->hold))) && !is_superseded(s->agent);
 }
 
 static bool sleeper_is_busy(const struct sleeper *s)

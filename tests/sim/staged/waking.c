@@ -114,3 +114,23 @@ STAGED_RUN(a_frozen_task_without_storage_sleeps_on)
     within(330, app_is_awake() || world->now_ms - since_ms > LONG_SLEEP_MS);
     expect(!app_is_awake());
 }
+
+STAGED_RUN(waking_does_not_start_a_single_task_that_was_replaced)
+{
+    form_cluster_of(3);
+    compose("app", "services:\n"
+                   "  app:\n"
+                   "    image: app\n"
+                   "    environment: {SERVICE: app, PORT: 80}\n"
+                   "    x-wherry: {single: true, sleep: {after: 4s, mode: stop}}\n");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    app = &world->boxes[next_running("app", NULL) - world->boxes];
+    within(60, running("app") == 0);
+    wires_cut_off(app->machine, true);
+    within(60, running("app") == 1);
+    program_visit(app);
+    pass_time(500);
+    wires_cut_off(app->machine, false);
+    within(30, !*app->id);
+    expect(app->starts == 1);
+}
