@@ -142,5 +142,8 @@ void elsewhere(struct planner *planner)
             planner_move(planner, service, task, to->node->id,
                          "failed %" PRId64 " time%s on this node", task->attempts,
                          plural(task->attempts));
+        if (to && !waits_for_shutdown(task))
+            planner->plan->steps[planner->plan->steps_n - 1].is_optional =
+                view->marks_optional_moves;
     }
 }

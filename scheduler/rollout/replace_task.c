@@ -217,13 +217,9 @@ static bool is_on_live_node(const struct lookup *lookup, const struct task *task
            lookup->view->nodes[place].status == NODE_UP;
 }
 
-bool replace_is_unnoticed(const struct planner *planner, const struct service_tasks *service,
-                          const struct task *task)
+static bool another_serves(const struct planner *planner, const struct service_tasks *service,
+                           const struct task *task)
 {
-    if (!task_is_known_to_serve(task))
-        return false;
-    if (starts_first(planner, service->service, task, task->revision, REPLACE_MOVE))
-        return true;
     for (size_t i = 0; i < service->n; i++) {
         const struct task *other = service->tasks[i];
         if (other != task && other->desired == DESIRED_RUN && task_is_known_to_serve(other) &&
@@ -231,6 +227,14 @@ bool replace_is_unnoticed(const struct planner *planner, const struct service_ta
             return true;
     }
     return false;
+}
+
+bool replace_is_unnoticed(const struct planner *planner, const struct service_tasks *service,
+                          const struct task *task)
+{
+    return task_is_known_to_serve(task) &&
+           (starts_first(planner, service->service, task, task->revision, REPLACE_MOVE) ||
+            another_serves(planner, service, task));
 }
 
 /* --- what counts as ready --------------------------------------------------------------------- */
@@ -597,6 +601,17 @@ static void watch_live_move(struct slots *slots, const struct task *held)
                     LIVE_MOVE_MAX_MS / 60000);
 }
 
+/* A task that could not start has done so after all, or the other replicas have failed since a move
+ * was decided that nobody waits for. */
+static bool has_become_needed(const struct slots *slots, const struct slot *slot)
+{
+    const struct task *old = slot->task;
+    return old->move_to != 0 && old->move_is_optional &&
+           slot->node->availability != AVAILABLE_DRAIN && old->state == TASK_RUNNING &&
+           (old->attempts == 0 || old->health == HEALTH_HEALTHY) &&
+           !another_serves(slots->planner, slots->service, old);
+}
+
 static void hand_over(struct slots *slots, struct slot *slot)
 {
     const struct task *held = slot->held;
@@ -622,7 +637,12 @@ void replace_hand_over(struct slots *slots)
             continue;
         if (cancels_live_move(slots, slot))
             continue;
-        if (!slot->held->ready && !task_is_terminal(slot->task->state)) {
+        if (has_become_needed(slots, slot)) {
+            planner_move(slots->planner, slots_service(slots), slot->task, 0,
+                         "no other task serves");
+            planner_end(slots->planner, slots_service(slots), steal(&slot->held),
+                        "no longer needed as a replacement");
+        } else if (!slot->held->ready && !task_is_terminal(slot->task->state)) {
             const char *why = str_or_empty(slot->held->message);
             note_unready(slots, slot, why, *why);
         } else if (ordered_holds_stop(slots, slot)) {

@@ -44,6 +44,24 @@ STAGED_RUN(a_task_leaves_a_node_on_which_it_keeps_failing)
     expect(running_on("n[13]") == 3 && failures == 0);
 }
 
+STAGED_RUN(a_task_that_recovers_is_not_stopped_for_its_move)
+{
+    form_cluster_of(3);
+    deploy("-d ", "");
+    world->registry_away = true;
+    within(120, lines(succeeds(N1, "ps --format {desired}:{state} app.web"), "^ready:waiting$"));
+    const int from = succeeds(N1, "ps -f desired=run -f state=waiting --format {node}")[1] - '1';
+    /* Its successor then waits 16 s for its next try, and a new daemon tries at once. */
+    pass_time(23000);
+    world->registry_away = false;
+    daemon_signal(from, SIGKILL);
+    daemon_start(from);
+    within(5, serving("web") == 1 && next_running("web", NULL)->machine == from);
+    pass_time(CALM_MS);
+    expect(serving("web") == 1 && next_running("web", NULL)->machine == from);
+    expect(lines(succeeds(N1, "ps --format {desired} app.web"), ".") == 1);
+}
+
 /* Form a cluster of three, and restart the daemon of n3 with a label and a resource. */
 static void form_cluster_with_special_n3(void)
 {
