@@ -41,6 +41,11 @@ static bool write_same_volume(const struct mount_spec *a, const struct mount_spe
     return overlap(x, y);
 }
 
+static bool writes_data(const struct path_use *use)
+{
+    return use->writable && use->kind == PATH_KIND_DATA;
+}
+
 char *storage_written_by_both(const struct spec *a, const struct spec *b)
 {
     for (size_t i = 0; i < a->mounts_n; i++)
@@ -48,11 +53,11 @@ char *storage_written_by_both(const struct spec *a, const struct spec *b)
             if (write_same_volume(&a->mounts[i], &b->mounts[k]))
                 return str_printf("volume %s", a->mounts[i].source);
     cleanup_path_uses struct path_uses first = path_uses_of(a), second = path_uses_of(b);
-    for (size_t i = 0; i < first.n; i++) {
-        const struct path_use *x = &first.list[i], *y = path_uses_find(&second, x->path);
-        if (y && x->writable && y->writable && x->kind == PATH_KIND_DATA)
-            return str_copy(x->path);
-    }
+    for (size_t i = 0; i < first.n; i++)
+        for (size_t k = 0; k < second.n; k++)
+            if (writes_data(&first.list[i]) && writes_data(&second.list[k]) &&
+                overlap(first.list[i].path, second.list[k].path))
+                return str_copy(first.list[i].path);
     return NULL;
 }
 
@@ -60,7 +65,7 @@ bool spec_writes_storage(const struct spec *spec)
 {
     cleanup_path_uses struct path_uses uses = path_uses_of(spec);
     for (size_t i = 0; i < uses.n; i++)
-        if (uses.list[i].writable && uses.list[i].kind == PATH_KIND_DATA)
+        if (writes_data(&uses.list[i]))
             return true;
     for (size_t i = 0; i < spec->mounts_n; i++)
         if (spec->mounts[i].kind == MOUNT_VOLUME && !spec->mounts[i].read_only)

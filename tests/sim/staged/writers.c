@@ -2,6 +2,8 @@
 /* Storage that a deploy takes from one service and gives to another. */
 #include "stage.h"
 
+#include "base/fs/file.h"
+
 #define DEPLOY "deploy --yes -f shop/compose.yaml"
 #define MOUNT  "volumes: ['data:/data'], "
 #define NFS    "driver_opts: {type: nfs, o: addr=10.0.0.9, device: ':/data'}"
@@ -67,4 +69,16 @@ STAGED_RUN(writers_that_one_file_has_named_together_do_not_wait_for_each_other)
     succeeds(N1, DEPLOY " --detach");
     within(10, runs_release("db", 2));
     expect(runs_release("main", 1));
+}
+
+STAGED_RUN(writers_of_a_host_path_wait_for_that_of_a_directory_in_it)
+{
+    form_cluster_of(1);
+    file_mkdirs(machine_path(N1, "/srv/files/inner"), 0755, NULL);
+    write_release(1, "volumes: ['/srv/files/inner:/data'],", NULL, "");
+    succeeds(N1, DEPLOY);
+    programs_on_change = expect_one_writer;
+    write_release(2, "", "volumes: ['/srv/files:/data'],", "");
+    expect(lines(succeeds(N1, DEPLOY), "shop.main still writes to /srv/files"));
+    expect(serving("db") == 1);
 }
