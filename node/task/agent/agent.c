@@ -625,6 +625,13 @@ static void follow_restart_policy(struct agent *a, const struct run_end *end)
     }
 }
 
+/* Work that runs once has not recovered just because it took long to fail. */
+static bool counts_all_attempts(const struct agent *a)
+{
+    const struct restart_policy *policy = &a->view.spec.restart;
+    return policy->max_attempts > 0 && policy->window_ms == 0 && agent_runs_once(&a->view);
+}
+
 /* A run has ended or could not begin, and the task goes on. */
 static void on_run_ended(struct agent *a, struct run_end end)
 {
@@ -651,7 +658,8 @@ static void on_run_ended(struct agent *a, struct run_end end)
     }
     a->view.exit_code = end.exit_code;
     a->has_lasted |= end.ran_ms >= window_ms;
-    if (end.rebooted || (a->view.started_ms && clock_boot_ms() - a->view.started_ms >= window_ms))
+    if (end.rebooted || (a->view.started_ms && clock_boot_ms() - a->view.started_ms >= window_ms &&
+                         !counts_all_attempts(a)))
         a->view.attempts = 0;
     if (by_person)
         rest(a, &end);

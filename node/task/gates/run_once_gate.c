@@ -13,7 +13,9 @@ static struct ruling check_once(const struct agent_view *a, const void *state,
     (void)state;
     const bool said_waiting = a->state == TASK_WAITING && a->reason != REASON_READY;
     const bool row_waits = a->task.state == TASK_WAITING && !task_may_be_working(&a->task);
-    if (stage != STAGE_START || (!said_waiting && !row_waits) || a->run_goes_on ||
+    /* The report that its last run has failed would arrive during the next one. */
+    const bool row_lags = a->state == TASK_WAITING && a->task.state == TASK_RUNNING;
+    if (stage != STAGE_START || (!said_waiting && !row_waits && !row_lags) || a->run_goes_on ||
         spec_is_standalone(&a->spec) || !agent_runs_once(a))
         return RULING_GO;
     return ruling_of(GATE_WAIT, REASON_READY, "ready to start");

@@ -272,3 +272,44 @@ STAGED_RUN(a_job_needs_a_valid_schedule_and_a_schedule_needs_a_job)
     expect(lines(errors, "minute '61': out of range"));
     expect(lines(errors, "only applies to jobs: deploy.mode must be replicated-job"));
 }
+
+static void fail_first_start(struct box *box)
+{
+    box->does.fails = ++starts == 1;
+}
+
+/* The scheduler may start it elsewhere as soon as it learns of the failure. */
+STAGED_RUN(a_job_is_not_retried_before_its_failure_is_recorded)
+{
+    form_cluster_of(3);
+    compose("app", "services:\n"
+                   "  job:\n"
+                   "    image: job\n"
+                   "    environment: {SERVICE: job, DOES: once, STARTS_MS: 5000}\n"
+                   "    deploy: {mode: replicated-job, restart_policy: {delay: 5s}}\n");
+    programs_on_start = fail_first_start;
+    succeeds(N1, "deploy --detach -f app/compose.yaml");
+    within(10, running("job") == 1);
+    const int machine = next_running("job", NULL)->machine;
+    pass_time(1000);
+    wires_cut_off(machine, true);
+    pass_time(20000);
+    expect(starts == 1);
+    wires_cut_off(machine, false);
+    pass_time(20000);
+    expect(starts == 2 && str_equal(runs(N1, "{state}"), "succeeded\n"));
+}
+
+STAGED_RUN(a_job_that_fails_slowly_uses_up_its_attempts)
+{
+    form_cluster_of(1);
+    compose("app", "services:\n"
+                   "  job:\n"
+                   "    image: job\n"
+                   "    environment: {SERVICE: job, DOES: once-fail, STARTS_MS: 15000}\n"
+                   "    deploy: {mode: replicated-job, restart_policy: {max_attempts: 1}}\n");
+    programs_on_start = count_starts;
+    succeeds(N1, "deploy --detach -f app/compose.yaml");
+    pass_time(90000);
+    expect(starts == 2 && str_equal(runs(N1, "{state}"), "failed\n"));
+}
