@@ -290,11 +290,12 @@ static bool is_in_file(const struct deploy_request *r, const char *service)
     return has_name(r->files.unselected, r->files.unselected_n, service);
 }
 
-/* Jobs and sidecars share their storage on purpose. */
+/* Jobs and sidecars share their storage on purpose. Nested host paths, as in a media library, are
+ * no sign of a rename either. */
 static char *find_shared_storage(const struct spec *a, const struct spec *b)
 {
     const bool is_meant = mode_is_job(a->mode) || mode_is_job(b->mode) || a->sidecar || b->sidecar;
-    return is_meant ? NULL : storage_written_by_both(a, b);
+    return is_meant ? NULL : storage_same_written_by_both(a, b);
 }
 
 /* If a service of @r would begin to write to storage of @old, add a finding and return true. */
@@ -305,7 +306,8 @@ static bool find_second_writer(const struct deploy_request *r, const struct serv
          new ++) {
         cleanup_free char *storage = find_shared_storage(&old->spec, &new->spec);
         const struct service *now = storage ? find_service(deployed, new->name) : NULL;
-        cleanup_free char *already = now ? storage_written_by_both(&old->spec, &now->spec) : NULL;
+        cleanup_free char *already =
+            now ? storage_same_written_by_both(&old->spec, &now->spec) : NULL;
         if (!storage || already)
             continue;
         cleanup_free char *title = str_printf("%s.%s", old->stack, old->name);

@@ -46,7 +46,8 @@ static bool writes_data(const struct path_use *use)
     return use->writable && use->kind == PATH_KIND_DATA;
 }
 
-char *storage_written_by_both(const struct spec *a, const struct spec *b)
+static char *find_written_by_both(const struct spec *a, const struct spec *b,
+                                  bool (*paths_match)(const char *, const char *))
 {
     for (size_t i = 0; i < a->mounts_n; i++)
         for (size_t k = 0; k < b->mounts_n; k++)
@@ -56,9 +57,19 @@ char *storage_written_by_both(const struct spec *a, const struct spec *b)
     for (size_t i = 0; i < first.n; i++)
         for (size_t k = 0; k < second.n; k++)
             if (writes_data(&first.list[i]) && writes_data(&second.list[k]) &&
-                overlap(first.list[i].path, second.list[k].path))
+                paths_match(first.list[i].path, second.list[k].path))
                 return str_copy(first.list[i].path);
     return NULL;
+}
+
+char *storage_written_by_both(const struct spec *a, const struct spec *b)
+{
+    return find_written_by_both(a, b, overlap);
+}
+
+char *storage_same_written_by_both(const struct spec *a, const struct spec *b)
+{
+    return find_written_by_both(a, b, str_equal);
 }
 
 bool spec_writes_storage(const struct spec *spec)

@@ -39,6 +39,9 @@ bool spec_writes_storage(const struct spec *spec);
  * app_data" or a host path) as a new string. Otherwise return NULL. */
 char *storage_written_by_both(const struct spec *a, const struct spec *b);
 
+/* Like storage_written_by_both(), but a host path does not match a directory inside it. */
+char *storage_same_written_by_both(const struct spec *a, const struct spec *b);
+
 /* Return true if the volumes @a and @b have the same driver options "type", "device" and "o". Unset
  * options count as equal. */
 bool storage_same_mount(const struct volume *a, const struct volume *b);

@@ -82,3 +82,28 @@ STAGED_RUN(writers_of_a_host_path_wait_for_that_of_a_directory_in_it)
     expect(lines(succeeds(N1, DEPLOY), "shop.main still writes to /srv/files"));
     expect(serving("db") == 1);
 }
+
+static void write_media_service(const char *stack, const char *name, const char *path)
+{
+    compose(stack,
+            "services: {%s: {image: web, volumes: ['%s:/m'], environment: {SERVICE: media}}}", name,
+            path);
+}
+
+STAGED_RUN(writers_of_nested_host_paths_are_not_taken_for_a_renamed_service)
+{
+    static const char *const services[][3] = {
+        {"shop", "player", "/srv/media"}, {"series", "tv", "/srv/media/tv"},
+        {"files", "srv", "/srv"},         {"files", "root", "/"},
+        {"shop", "tv", "/srv/media/tv"},  {"shop", "srv", "/srv"},
+    };
+    form_cluster_of(1);
+    file_mkdirs(machine_path(N1, "/srv/media/tv"), 0755, NULL);
+    for (int i = 0; i < (int)ARRAY_SIZE(services); i++) {
+        write_media_service(services[i][0], services[i][1], services[i][2]);
+        const char *output = succeeds(N1, "deploy --strict -f %s/compose.yaml", services[i][0]);
+        expect(!lines(output, "still writes") && serving("media") == i + 1);
+    }
+    write_media_service("shop", "renamed", "/srv/media");
+    expect(lines(exits(2, N1, DEPLOY), "would write to /srv/media while shop.player still does"));
+}
