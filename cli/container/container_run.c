@@ -8,6 +8,7 @@
 #include "cli/container/container.h"
 #include "cli/container/container_attend.h"
 #include "cli/container/container_options.h"
+#include "cli/resource/volume_across_nodes.h"
 
 enum {
     CREATE_MS = 120000,
@@ -42,10 +43,45 @@ static bool has_image(struct cli *cli, const struct container_create_request *r)
     return true;
 }
 
+/* The name of the node that gets the container, as a new string, or NULL if it is not known. */
+static char *name_of_chosen_node(struct cli *cli, const struct container_create_request *r)
+{
+    cleanup_of(status_reply) struct status_reply status = {0};
+    cleanup_of(node_info) struct node_info node = {0};
+    struct err ignored;
+    if (*str_or_empty(r->node)) {
+        cli_call(cli, "node.inspect", &(struct name_request){.name = r->node}, &node, &ignored);
+        return steal(&node.name);
+    }
+    cli_call(cli, "cluster.status", &(struct empty){0}, &status, &ignored);
+    return steal(&status.node);
+}
+
+/* This is no error, since the user may mean an old copy, or a global service's volume there. */
+static void warn_of_volumes_elsewhere(struct cli *cli, const struct container_create_request *r)
+{
+    if (r->spec.networks_n > 0) /* the cluster places it with its volumes */
+        return;
+    for (size_t i = 0; i < r->spec.mounts_n; i++) {
+        const struct mount_spec *mount = &r->spec.mounts[i];
+        cleanup_of(volume_info) struct volume_info volume = {0};
+        if (mount->kind != MOUNT_VOLUME ||
+            !volume_locate(cli, str_or_empty(mount->source), &volume) || !volume.home ||
+            str_equal(r->node, volume.node))
+            continue;
+        cleanup_free char *node = name_of_chosen_node(cli, r);
+        if (node && !str_equal(node, volume.node))
+            cli_warn("volume %s is on %s, so this container gets a separate volume of that name on "
+                     "%s; to use the data, pass --node %s",
+                     volume.name, volume.node, node, volume.node);
+    }
+}
+
 /* Make the container, and fetch its image where that is wanted. */
 static int create(struct cli *cli, const struct container_create_request *r,
                   struct container_create_reply *ret, struct err *err)
 {
+    warn_of_volumes_elsewhere(cli, r);
     /* Which of its architectures an image here is of is not looked at: it is fetched for one. */
     bool first = r->spec.pull_policy == PULL_ALWAYS ||
                  (*str_or_empty(r->spec.platform) && r->spec.pull_policy != PULL_NEVER);

@@ -150,3 +150,25 @@ STAGED_RUN(standalone_stop_that_cannot_be_saved_goes_on_and_is_saved_later)
     pass_time(10000);
     expect(box_starts == 1);
 }
+
+STAGED_RUN(standalone_containers_are_warned_of_a_volume_whose_home_is_another_node)
+{
+    form_cluster_of(2);
+    compose("app", "services: {db: {image: db, volumes: ['data:/data'],"
+                   " deploy: {placement: {constraints: [node.hostname == n1]}}}}\n"
+                   "volumes: {data: {}}");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    const char *warning = "volume app_data is on n1, .* on n2; .*--node n1";
+    expect(lines(succeeds(N2, "container run -d -v app_data:/x tool:1 x"), "%s", warning));
+    expect(
+        lines(succeeds(N1, "container create --node n2 -v app_data:/x tool:1 x"), "%s", warning));
+    expect(!lines(succeeds(N1, "container run -d -v app_data:/x tool:1 x"), "is on"));
+    expect(!lines(succeeds(N2, "container run -d --node n1 -v app_data:/x tool:1 x"), "is on"));
+    expect(!lines(succeeds(N2, "container run -d -p 8099:80 -v app_data:/x tool:1 x"), "is on"));
+    expect(!lines(succeeds(N2, "container run -d -v own:/x tool:1 x"), "is on"));
+
+    /* The warning needs no leader. */
+    machine_cut_power(N1);
+    pass_time(20000);
+    expect(lines(succeeds(N2, "container run -d -v app_data:/x tool:1 x"), "%s", warning));
+}
