@@ -59,6 +59,13 @@ struct known_images {
     size_t list_n;
 };
 
+static void known_images_release(struct known_images *images)
+{
+    for (size_t i = 0; i < images->list_n; i++)
+        record_release(&image_record_type, &images->list[i].record);
+    free(images->list);
+}
+
 /* Returns NULL if the node does not have the image. */
 static const struct image_record *find_image(struct known_images *images, char *name)
 {
@@ -267,16 +274,10 @@ static void advise(struct known_images *images, const struct deploy_request *req
             "%s keeps %s in an anonymous volume, and starts empty elsewhere if its node is "
             "lost; use a named volume for data that matters, or a tmpfs for data that does not",
             title, text.data);
-    if (spec->update.order != ORDER_START_FIRST)
-        return;
-    if (is_news && text.len > 0)
+    if (is_news && text.len > 0 && spec->update.order == ORDER_START_FIRST)
         cli_warn("%s stops its old task before starting the new one in an update (stop-first), "
                  "because two tasks must not write to %s at once",
                  title, text.data);
-    else if (text.len == 0 && spec_writes_storage(spec))
-        cli_warn("%s has 'order: start-first' and writable storage, so its old and new task both "
-                 "write to it during an update; remove 'order' unless the program allows that",
-                 title);
 }
 
 static bool is_awaited(const struct deploy_request *request, const char *name)
@@ -303,9 +304,45 @@ void slot_advice_print(struct cli *cli, const struct deploy_request *request,
         if (!mode_is_job(service->spec.mode))
             advise(&images, request, title, &service->spec, &list, is_news, ask_images);
     }
-    for (size_t i = 0; i < images.list_n; i++)
-        record_release(&image_record_type, &images.list[i].record);
-    free(images.list);
+    known_images_release(&images);
+}
+
+/* If this node lacks the image, the volumes of the present tasks stand for its VOLUMEs. */
+static bool writes_slot_volume(struct known_images *images, char *stack, const char *title,
+                               const struct spec *spec)
+{
+    cleanup_of(slot_copy) struct slot_copy paths = {0};
+    cleanup_of(slot_list_reply) struct slot_list_reply list = {0};
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (is_anonymous(&spec->mounts[i]) && !spec->mounts[i].read_only)
+            return true;
+    if (add_of_image(images, spec, &paths))
+        return paths.targets_n > 0;
+    cli_call(images->cli, "slot.list", &(struct filter_request){stack}, &list, &(struct err){0});
+    for (size_t i = 0; i < list.volumes_n; i++) {
+        const struct slot_volume_info *volume = &list.volumes[i];
+        if (str_equal(volume->service, title) && volume->used && !mount_of(spec, volume->target) &&
+            !is_in_tmpfs(spec, volume->target))
+            return true;
+    }
+    return false;
+}
+
+void slot_advice_print_writers(struct cli *cli, const struct deploy_request *request)
+{
+    struct known_images images = {.cli = cli};
+    for (size_t i = 0; i < request->services_n; i++) {
+        const struct spec *spec = &request->services[i].spec;
+        cleanup_free char *title = str_printf("%s.%s", request->name, request->services[i].name);
+        if (spec->update.order == ORDER_START_FIRST && !mode_is_job(spec->mode) &&
+            !spec->stateful.on && spec_writes_storage(spec) &&
+            !writes_slot_volume(&images, request->name, title, spec))
+            cli_warn(
+                "%s has 'order: start-first' and writable storage, so its old and new task "
+                "both write to it during an update; remove 'order' unless the program allows that",
+                title);
+    }
+    known_images_release(&images);
 }
 
 int slot_advice_check_renew(struct cli *cli, struct err *err)

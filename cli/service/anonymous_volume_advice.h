@@ -25,6 +25,11 @@ struct plan_reply;
 void slot_advice_print(struct cli *cli, const struct deploy_request *request,
                        const struct plan_reply *plan, bool ask_images);
 
+/* Print a warning for each service of @request whose old and new task would write to the same
+ * storage, because it starts first and has no slot volume that prevents that. Call it before the
+ * rollout. */
+void slot_advice_print_writers(struct cli *cli, const struct deploy_request *request);
+
 /* Fail unless the cluster can renew anonymous volumes: an older node would ignore the request. */
 int slot_advice_check_renew(struct cli *cli, struct err *err);
 

@@ -139,6 +139,7 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     int rv = project_call(cli, "stack.plan", &request, &plan, err);
     if (rv == 0) {
         selection_describe(&project, &plan);
+        slot_advice_print_writers(cli, &request);
         slot_advice_print(cli, &request, NULL, true);
     }
     stack_claim_explain(cli, &project, rv);
@@ -438,6 +439,7 @@ static int deploy(struct cli *cli, const struct deploy_options *o, struct compos
         if (request.prune)
             print_left(project, spared.left, spared.left_n);
         print_warnings(reply.warnings, reply.warnings_n, &plan);
+        slot_advice_print_writers(cli, &request);
         for (size_t i = 0; i < reply.notes_n; i++)
             puts(reply.notes[i]);
         if (!o->detach)

@@ -98,7 +98,9 @@ STAGED_RUN(start_first_on_writable_storage_is_warned_of)
     form_cluster_of(1);
     write_web("", START_FIRST, "volumes: ['data:/data']");
     expect(lines(succeeds(N1, "plan -f app/compose.yaml"), "both write to it"));
-    expect(lines(succeeds(N1, "deploy -f app/compose.yaml"), "both write to it"));
+    const char *output = succeeds(N1, "deploy -f app/compose.yaml");
+    expect(lines(output, "both write to it") == 1);
+    expect(strstr(output, "both write to it") < strstr(output, " running"));
     write_web("", START_FIRST, "volumes: ['data:/data:ro']");
     expect(!lines(succeeds(N1, "plan -f app/compose.yaml"), "both write to it"));
 }
