@@ -21,6 +21,7 @@
 enum {
     TEXT_MAX = 1024,
     KEEP_ENDED_MS = 7 * 24 * 3600 * 1000,
+    NAMED_OPERATION_LEVEL = 12, /* errors are stored, so all nodes must word them alike */
 };
 
 bool offsite_restore_reads(struct apply *apply, const char *target)
@@ -475,12 +476,14 @@ void offsite_restores_on_node_lost(struct apply *apply, const struct node *node)
 {
     struct offsite_restore *rows;
     size_t n;
-    struct err why;
-    err_set_reason(&why, ERR_UNAVAILABLE, REASON_VOLUME_UNAVAILABLE, node->name,
-                   "node %s went down during the restore", node->name);
+    const bool names_operation = store_level(apply->store) >= NAMED_OPERATION_LEVEL;
     store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++) {
         cleanup_of(offsite_restore) struct offsite_restore row = {0};
+        struct err why;
+        err_set_reason(&why, ERR_UNAVAILABLE, REASON_VOLUME_UNAVAILABLE, node->name,
+                       "node %s went down during the %s", node->name,
+                       names_operation ? offsite_restore_words(&rows[i]).noun : "restore");
         /* It may just have failed with its group. */
         if (rows[i].origin != ORIGIN_BACKUP &&
             (rows[i].node_id == node->id || rows[i].from_node_id == node->id) &&

@@ -292,3 +292,16 @@ STAGED_RUN(a_move_leaves_a_manual_stop_as_it_is)
     succeeds(N1, "volume move app.db n%d", to + 1);
     expect(lines(succeeds(N1, "status"), "app.db +stopped manually"));
 }
+
+STAGED_RUN(a_move_that_loses_its_node_is_not_called_a_restore)
+{
+    form_cluster_of(3);
+    compose("app", "services: {db: {image: db, volumes: ['data:/data'], stop_grace_period: 60s,"
+                   " environment: {SERVICE: db, DOES: deaf}}}\nvolumes: {data: {}}");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    const int home = next_running("db", NULL)->machine, other = home == N1 ? N2 : N1;
+    struct user_command *move = wherry_start(other, "volume move app_data n%d", other + 1);
+    pass_time(5000);
+    machine_cut_power(home);
+    expect(lines(wherry_await(move)->output, "went down during the move"));
+}

@@ -96,7 +96,7 @@ STAGED_RUN(the_name_of_a_slot_volume_removes_only_the_old_copy)
 {
     move_slot();
     succeeds(N1, "stop app.db");
-    expect(lines(exits(3, N1, "volume rm --force %s", plain), "add --node n2"));
+    expect(lines(exits(3, N1, "volume rm --force %s", plain), "^wherry: [^:]*: add --node n2$"));
     succeeds(N2, "volume rm --force %s", plain);
     exits(3, N2, "volume rm --force %s", plain);
     expect(!file_exists(rows_path(N2, plain)) && file_has(rows_path(N3, current), "new rows"));
