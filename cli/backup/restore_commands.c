@@ -106,7 +106,10 @@ static void add_line(struct table *table, const struct restore_info *r, int64_t 
     table_add(table, units_ago(r->created_ms, now_ms, text));
     table_add(table, r->node);
     table_add(table, r->status);
-    if (*str_or_empty(r->error) || *str_or_empty(r->note))
+    /* The notes of a cluster's restore take many lines. */
+    if (str_equal(r->kind, "state") && !*str_or_empty(r->error))
+        table_add(table, "see 'wherry cluster restore --status'");
+    else if (*str_or_empty(r->error) || *str_or_empty(r->note))
         table_add(table, *str_or_empty(r->error) ? r->error : r->note);
     else
         table_addf(table, "%s%s", *str_or_empty(r->kept) ? "old files in " : "",

@@ -8,6 +8,7 @@
 #include "store/apply/storage/apply_storage_had_data.h"
 #include "store/offsite/offsite_images.h"
 #include "store/offsite/offsite_items.h"
+#include "store/offsite/offsite_restores.h"
 #include "store/offsite/restored_cluster.h"
 #include "store/replication/replication.h"
 #include "store/storage/storage.h"
@@ -219,7 +220,7 @@ static void plan_backup(struct plan *p, const struct refound_backup *backup, con
         plan_unowned(p, backup, name);
         return;
     }
-    /* The restore of a slot that has no task waits for one, even if its stack was removed. */
+    /* The restore of a slot that has no task waits for one, unless its service is gone. */
     if (is_slot ? slot_owner(p, name) && item && item->writers_n == 0 : !volume_exists(p, name)) {
         name_list_add(&p->unknown, source);
         return;
@@ -233,6 +234,33 @@ static void plan_backup(struct plan *p, const struct refound_backup *backup, con
     if (at)
         delete_marks(p, name);
     restore(p, backup, OFFSITE_VOLUME, source, destination);
+}
+
+/* No task chooses a node for the slot of a removed service, and a restore that waits for good
+ * keeps its target from being pruned. So its volumes go where unused named volumes do. Returns
+ * false if @former is not such a slot, or has nothing to restore. */
+static bool settle_slot_if_unused(const struct plan *p, const struct slot_data *former)
+{
+    cleanup_of(slot_copy) struct slot_copy copy = {.node = str_copy(p->r->refound->founder.name),
+                                                   .node_joined_ms = p->r->apply->now_ms,
+                                                   .generation = former->current.generation};
+    for (size_t i = 0; i < former->current.targets_n; i++) {
+        const char *target = former->current.targets[i];
+        cleanup_free char *name =
+            slot_volume_name(former->stack, former->service, former->slot, 0, target);
+        cleanup_of(offsite_restore) struct offsite_restore planned = {0};
+        if (!slot_owner(p, name) &&
+            offsite_restore_find_active(p->store, OFFSITE_VOLUME, name, &planned))
+            LIST_ADD(copy.targets) = str_copy(target);
+    }
+    if (copy.targets_n == 0)
+        return false;
+    struct slot_data row = *former; /* borrows */
+    row.current = copy;
+    row.previous = (struct slot_copy){0};
+    row.lost_ms = 0;
+    apply_put(p->r->apply, TABLE_SLOT_DATA, &row);
+    return true;
 }
 
 static void plan_slots(struct plan *p)
@@ -253,7 +281,7 @@ static void plan_slots(struct plan *p)
         rows[i].awaited = true;
         if (name_list_has(&p->waiting_slots, rows[i].name))
             apply_put(p->r->apply, TABLE_SLOT_DATA, &rows[i]);
-        else
+        else if (!settle_slot_if_unused(p, &rows[i]))
             apply_delete(p->r->apply, TABLE_SLOT_DATA, rows[i].id);
     }
     p->r->survey.slots = rows;
@@ -396,7 +424,8 @@ static void write_notes(struct plan *p)
     add_note(p, &p->excluded, "These have 'backup: false' and start without their data", "");
     add_note(p, &p->one_copy, "These volumes now have one copy",
              "Deploy them with 'copies: 2' to replicate them again.");
-    add_note(p, &p->directories, "Project directories on the old nodes are now volumes", "");
+    add_note(p, &p->directories,
+             "Project directories that are not found on their old nodes become volumes", "");
     add_note(p, &p->per_node, "These are restored once a node has their old node's name",
              "'wherry machine add NAME=HOST' gives a machine that name.");
     add_note(p, &p->unowned, "These volumes are newer than the backup of the state",

@@ -153,8 +153,8 @@ void refounding_move_constraints(struct refounding *r)
     move_revisions(r);
     refounding_note_names(r, &moves.moved, "Constraints were changed for the new nodes",
                           "Change them in your Compose files too.");
-    refounding_note_names(r, &moves.stranded, "Services wait for a node of a certain name",
-                          "Add a node with that name, or change the constraint and deploy again.");
+    refounding_note_names(r, &moves.stranded, "Services need a node of a certain name",
+                          "If there is none, add it, or change the constraint and deploy again.");
     refounding_note_names(r, &moves.labeled, "Services need node labels that are not restored",
                           "Set them with 'wherry node label' or 'wherry machine apply'.");
 }

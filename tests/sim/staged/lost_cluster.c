@@ -132,7 +132,7 @@ STAGED_RUN(a_cluster_restore_leaves_a_project_directory_in_its_place)
     back_up_all();
     lose_nodes(0);
     restore_nodes("");
-    expect(!lines(succeeds(N1, "restore --start"), "are now volumes"));
+    expect(!lines(succeeds(N1, "restore --start"), "become volumes"));
     expect(str_equal(next_running("shop.db", NULL)->mount.source, "/root/app/db"));
 }
 
@@ -174,6 +174,50 @@ STAGED_RUN(a_cluster_restore_brings_back_the_volumes_of_replicas_that_were_scale
     expect(lines(succeeds(N1, RESTORE " --start"), "labels of n3 .* node label NODE disk=ssd"));
     succeeds(N1, "scale app.db=2");
     within(60, serving("shop.db") == 2);
+}
+
+static const char *marker_of_database(void)
+{
+    const struct box *db = next_running("shop.db", NULL);
+    return machine_path(db->machine, str_printf("%s/marker", db->mount.source));
+}
+
+static void restore_removed_stack(int lost_disks)
+{
+    deploy_on_second("volumes: [/anonymous]", "");
+    file_write_fast(marker_of_database(), "x", 1, 0644, NULL);
+    succeeds(N1, "rm app");
+    pass_time(5000);
+    back_up_all();
+    lose_nodes(lost_disks);
+    restore_nodes("");
+    expect(lines(succeeds(N1, "restore --start"), "^_app.db.* (restored on|still has)"));
+    succeeds(N1, "backup prune");
+    compose("app",
+            "services: {db: {image: db, environment: {SERVICE: shop.db},"
+            " volumes: [/anonymous], deploy: {placement: {constraints: [node.hostname == n2]}}}}");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    expect(database_machine() == N2 && file_exists(marker_of_database()));
+}
+
+STAGED_RUN(a_cluster_restore_does_not_wait_for_a_removed_stack)
+{
+    restore_removed_stack(ALL_DISKS);
+}
+
+STAGED_RUN(a_cluster_restore_does_not_wait_for_a_removed_stack_on_the_old_disks)
+{
+    restore_removed_stack(0);
+}
+
+STAGED_RUN(a_cluster_restore_is_listed_without_its_notes)
+{
+    deploy_on_second("volumes: ['data:/named']", "");
+    back_up_all();
+    lose_nodes(ALL_DISKS);
+    succeeds(N1, RESTORE " --start");
+    expect(lines(succeeds(N1, "backup restores"), "^the cluster [^?]*restore --status'$"));
+    expect(lines(succeeds(N1, "cluster restore --status"), "tokens and logins"));
 }
 
 STAGED_RUN(a_cluster_restore_from_a_file_waits_for_the_node_with_an_anonymous_volume)

@@ -72,7 +72,7 @@ STAGED_RUN(a_project_directory_that_is_as_it_was_backed_up_is_not_restored)
     const char *summary = succeeds(N1, RESTORE);
     expect_directory_in_use();
     expect(lines(summary, "^app_dir.db .* n1 still has the data"));
-    expect(!lines(summary, "are now volumes"));
+    expect(!lines(summary, "become volumes"));
 }
 
 STAGED_RUN(a_project_directory_from_before_its_backup_is_restored_in_place)
@@ -90,7 +90,7 @@ STAGED_RUN(a_project_directory_from_before_its_backup_is_restored_in_place)
     const char *summary = succeeds(N1, RESTORE);
     expect_directory_in_use();
     expect(lines(summary, "kept in volume app_dir.db.replaced-"));
-    expect(!lines(summary, "are now volumes"));
+    expect(!lines(summary, "become volumes"));
 }
 
 STAGED_RUN(a_project_directory_goes_back_to_a_chosen_time_in_place)
@@ -113,7 +113,7 @@ STAGED_RUN(a_project_directory_that_became_a_volume_is_not_sent_into_it_unasked)
     lose_state();
     file_remove_tree(machine_path(N1, DIRECTORY), NULL);
     data_on_lost_cluster();
-    expect(lines(succeeds(N1, RESTORE " --at 1s"), "are now volumes: app_dir.db"));
+    expect(lines(succeeds(N1, RESTORE " --at 1s"), "become volumes: app_dir.db"));
     file_mkdirs(machine_path(N1, DIRECTORY), 0755, NULL);
     put(DIRECTORY "/journal", "stale");
     expect(lines(wherry(N1, DEPLOY)->output, "may be outdated"));

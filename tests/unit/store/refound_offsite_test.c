@@ -238,7 +238,7 @@ static void a_project_directory_becomes_a_volume_that_waits_without_a_backup(voi
     RESTORE_ON(w, "a");
     assert_true(is_restored(OFFSITE_VOLUME, "app_data"));
     assert_home("app_data", 0, "");
-    assert_note("are now volumes: app_data.");
+    assert_note("become volumes: app_data.");
 }
 
 static void advance(struct world *w, enum offsite_restore_operation operation,
