@@ -254,6 +254,7 @@ struct service {
     /* Its macvlan interfaces are called ethN. Those of an older service stay lanN, because the
      * files in its volumes may name them. */
     bool eth_names FIELD(.since = 12);
+    char *heir FIELD(.since = 12); /* see store/apply/storage/heir.h */
 } RECORD(service);
 
 enum {

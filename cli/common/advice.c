@@ -187,8 +187,6 @@ static bool add_node(struct cli *cli, const char *kind, const char *name, struct
 {
     struct err was = *err;
     cleanup_free char *node = NULL;
-    if (strstr(was.msg, "add --node ")) /* the command has given this advice itself */
-        return true;
     if (!locate(cli, kind, name, &node))
         return false;
     char *hint = strstr(was.msg, " ('wherry ");

@@ -274,8 +274,10 @@ static int suggest_node(struct cli *cli, const char *name, int rv, struct err *e
     volume_list_cluster(cli, &all, &ignored);
     for (size_t i = 0; i < all.volumes_n; i++)
         if (str_equal(all.volumes[i].name, name) && *str_or_empty(all.volumes[i].node))
-            return err_set_from(err, &failed, rv, "volume %.100s is on %.40s: add --node %.40s",
-                                name, all.volumes[i].node, all.volumes[i].node);
+            /* Without an object, advice.h adds nothing to this. */
+            return err_set_reason(err, rv, failed.reason, NULL,
+                                  "volume %.100s is on %.40s: add --node %.40s", name,
+                                  all.volumes[i].node, all.volumes[i].node);
     return rv;
 }
 

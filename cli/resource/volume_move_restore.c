@@ -21,6 +21,7 @@ static int await_restart(struct cli *cli, const struct restore_list_reply *done,
                                              .names = (const char *const *)done->services,
                                              .names_n = done->services_n,
                                              .timeout_ms = timeout_ms,
+                                             .may_be_removed = true,
                                              .what = "The start"};
     return done->services_n > 0 ? rollout_wait(cli, &services, err) : 0;
 }

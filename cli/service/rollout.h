@@ -97,6 +97,7 @@ struct rollout_request {
     bool changed;                      /* that change may have started tasks */
     const struct deploy_reply *deploy; /* if it is a deploy, which a later one may replace */
     bool is_scale;                     /* it has changed only the number of replicas */
+    bool may_be_removed;               /* a service that is removed meanwhile has not failed */
     int64_t timeout_ms;
     const char *what; /* for messages: "the deploy" */
     bool *ret_away;   /* of what was removed, tasks are left on members that are down; or NULL */

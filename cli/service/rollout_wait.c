@@ -205,6 +205,9 @@ static struct tally judge(struct waiting *w, const struct look *look)
         r->alone = is_alone(w, r);
         r->excused = is_excused(w, r);
         rollout_judge(r, find_service(look, r->name), look->tasks.tasks, look->tasks.tasks_n, now);
+        const struct service_info *s = find_service(look, r->name);
+        if (w->request->may_be_removed && (!s || s->removed))
+            r->verdict = VERDICT_DONE;
         add_line(&lines, str_printf("%-*s  %s", w->width, r->name, r->line));
         tally.failed += r->verdict == VERDICT_FAILED;
         tally.going += r->verdict == VERDICT_GOING;

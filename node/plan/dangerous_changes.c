@@ -6,7 +6,7 @@
 #include "node/plan/storage_changes.h"
 #include "store/network/route.h"
 #include "store/storage/locate_task_data.h"
-#include "store/storage/storage.h"
+#include "store/storage/write_rule.h"
 #include "store/store.h"
 
 void dangers_add(struct plan_reply *plan, enum deploy_level level, int reason, const char *object,
@@ -290,24 +290,47 @@ static bool is_in_file(const struct deploy_request *r, const char *service)
     return has_name(r->files.unselected, r->files.unselected_n, service);
 }
 
-/* Jobs and sidecars share their storage on purpose. Nested host paths, as in a media library, are
- * no sign of a rename either. */
-static char *find_shared_storage(const struct spec *a, const struct spec *b)
+/* The volumes as they are after a deploy. */
+struct planned_volumes {
+    struct store *store;
+    const struct deploy_request *request;
+};
+
+static char *find_planned_key(const void *arg, const char *name)
 {
-    const bool is_meant = mode_is_job(a->mode) || mode_is_job(b->mode) || a->sidecar || b->sidecar;
-    return is_meant ? NULL : storage_same_written_by_both(a, b);
+    const struct planned_volumes *planned = arg;
+    const struct volume_finder stored = volume_finder_of(planned->store);
+    char *key = stored.find_key(stored.arg, name);
+    for (size_t i = 0; i < planned->request->own_volumes_n && !key; i++) {
+        const struct deploy_volume *v = &planned->request->own_volumes[i];
+        if (str_equal(v->name, name))
+            return storage_key_of_volume(&(struct volume){.name = v->name,
+                                                          .options = v->options,
+                                                          .options_n = v->options_n,
+                                                          .folder = v->folder});
+    }
+    return key;
+}
+
+/* Nested directories, as in a media library, are no sign of a rename. */
+static char *find_shared_storage(struct volume_finder volumes, const struct spec *a,
+                                 const struct spec *b)
+{
+    const bool is_meant = spec_shares_storage(a) || spec_shares_storage(b);
+    return is_meant ? NULL : storage_same_written_by_both(volumes, a, b);
 }
 
 /* If a service of @r would begin to write to storage of @old, add a finding and return true. */
-static bool find_second_writer(const struct deploy_request *r, const struct services *deployed,
-                               const struct service *old, struct plan_reply *plan)
+static bool find_second_writer(struct volume_finder volumes, const struct deploy_request *r,
+                               const struct services *deployed, const struct service *old,
+                               struct plan_reply *plan)
 {
     for (const struct deploy_spec *new = r->services; new &&new < r->services + r->services_n;
          new ++) {
-        cleanup_free char *storage = find_shared_storage(&old->spec, &new->spec);
+        cleanup_free char *storage = find_shared_storage(volumes, &old->spec, &new->spec);
         const struct service *now = storage ? find_service(deployed, new->name) : NULL;
         cleanup_free char *already =
-            now ? storage_same_written_by_both(&old->spec, &now->spec) : NULL;
+            now ? storage_same_written_by_both(volumes, &old->spec, &now->spec) : NULL;
         if (!storage || already)
             continue;
         cleanup_free char *title = str_printf("%s.%s", old->stack, old->name);
@@ -315,7 +338,7 @@ static bool find_second_writer(const struct deploy_request *r, const struct serv
                     "%s.%s would write to %s while %s still does; %s", old->stack, new->name,
                     storage, title,
                     r->on_danger == DANGER_WARN
-                        ? "if it was renamed, add --prune, or stop the old service first"
+                        ? "if it was renamed, add --prune, or remove the old service first"
                         : "that service is no longer in the file, and would be removed first");
         return true;
     }
@@ -329,12 +352,13 @@ int dangers_replace_writers(struct store *store, struct deploy_request *r, struc
         return 0;
     cleanup_services struct services deployed = services_of(store, r->name);
     cleanup_of(deploy_request) struct deploy_request pruning = {0};
+    const struct volume_finder volumes = {find_planned_key, &(struct planned_volumes){store, r}};
     const size_t first = plan->findings_n;
     for (const struct service *s = deployed.list; s && s < deployed.list + deployed.n; s++) {
         const bool stays = !r->prune || has_name(r->keep, r->keep_n, s->name);
         if (stays && (is_in_file(r, s->name) || s->stopped ||
                       s->spec.replicas + mode_is_global(s->spec.mode) == 0 ||
-                      !find_second_writer(r, &deployed, s, plan)))
+                      !find_second_writer(volumes, r, &deployed, s, plan)))
             LIST_ADD(pruning.keep) = str_copy(s->name);
     }
     if (plan->findings_n == first)

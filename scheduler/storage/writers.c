@@ -37,7 +37,9 @@ struct write_answer writers_ask(const struct view *view, const struct data_index
     for (size_t i = 0; i < view->services_n && may_pass; i++) {
         const struct service *other = &view->services[i];
         cleanup_free char *storage =
-            other->id == service->id ? NULL : storage_written_by_both(claim.spec, &other->spec);
+            other->id == service->id
+                ? NULL
+                : storage_written_by_both(volume_finder_of_index(index), claim.spec, &other->spec);
         for (size_t k = 0; k < view->tasks_n && storage; k++) {
             const struct task *t = &view->tasks[k];
             if (t->service_id == other->id && t->desired == DESIRED_RUN && t->state == state)

@@ -46,30 +46,62 @@ static bool writes_data(const struct path_use *use)
     return use->writable && use->kind == PATH_KIND_DATA;
 }
 
-static char *find_written_by_both(const struct spec *a, const struct spec *b,
+/* The host paths of @spec, and the directories that its writable volumes are. */
+static struct path_uses directories_of(struct volume_finder volumes, const struct spec *spec)
+{
+    struct path_uses uses = path_uses_of(spec);
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        const struct mount_spec *m = &spec->mounts[i];
+        cleanup_free char *key = m->kind == MOUNT_VOLUME && !m->read_only && m->source
+                                     ? volumes.find_key(volumes.arg, m->source)
+                                     : NULL;
+        if (!key || *key != '/')
+            continue;
+        cleanup_free char *path = str_printf("%s/%s", key, str_or_empty(m->subpath));
+        ARRAY_ADD(uses.list, uses.n) = (struct path_use){
+            .path = host_path_clean(path), .kind = host_path_kind(key), .writable = true};
+    }
+    return uses;
+}
+
+static char *find_written_by_both(struct volume_finder volumes, const struct spec *a,
+                                  const struct spec *b,
                                   bool (*paths_match)(const char *, const char *))
 {
+    if (a->mounts_n == 0 || b->mounts_n == 0)
+        return NULL;
     for (size_t i = 0; i < a->mounts_n; i++)
         for (size_t k = 0; k < b->mounts_n; k++)
             if (write_same_volume(&a->mounts[i], &b->mounts[k]))
                 return str_printf("volume %s", a->mounts[i].source);
-    cleanup_path_uses struct path_uses first = path_uses_of(a), second = path_uses_of(b);
+    cleanup_path_uses struct path_uses first = directories_of(volumes, a);
+    if (first.n == 0)
+        return NULL;
+    cleanup_path_uses struct path_uses second = directories_of(volumes, b);
     for (size_t i = 0; i < first.n; i++)
-        for (size_t k = 0; k < second.n; k++)
-            if (writes_data(&first.list[i]) && writes_data(&second.list[k]) &&
-                paths_match(first.list[i].path, second.list[k].path))
-                return str_copy(first.list[i].path);
+        for (size_t k = 0; k < second.n; k++) {
+            const char *x = first.list[i].path, *y = second.list[k].path;
+            if (writes_data(&first.list[i]) && writes_data(&second.list[k]) && paths_match(x, y))
+                return str_copy(strlen(x) > strlen(y) ? x : y);
+        }
     return NULL;
 }
 
-char *storage_written_by_both(const struct spec *a, const struct spec *b)
+char *storage_written_by_both(struct volume_finder volumes, const struct spec *a,
+                              const struct spec *b)
 {
-    return find_written_by_both(a, b, overlap);
+    return find_written_by_both(volumes, a, b, overlap);
 }
 
-char *storage_same_written_by_both(const struct spec *a, const struct spec *b)
+char *storage_same_written_by_both(struct volume_finder volumes, const struct spec *a,
+                                   const struct spec *b)
 {
-    return find_written_by_both(a, b, str_equal);
+    return find_written_by_both(volumes, a, b, str_equal);
+}
+
+bool spec_shares_storage(const struct spec *spec)
+{
+    return mode_is_job(spec->mode) || spec->sidecar;
 }
 
 bool spec_writes_storage(const struct spec *spec)

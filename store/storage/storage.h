@@ -35,12 +35,24 @@ enum storage_class storage_of_mount(const struct mount_spec *mount, const struct
 /* True when a task of @spec can write to a volume or to data at a host path. */
 bool spec_writes_storage(const struct spec *spec);
 
+/* Return true if @spec is that of a job or a sidecar, which share their storage on purpose. */
+bool spec_shares_storage(const struct spec *spec);
+
+/* Looks up volumes, because one may be a directory of its node under another name. @find_key
+ * returns storage_key_of_volume() of the volume @name, or NULL if there is none. */
+struct volume_finder {
+    char *(*find_key)(const void *arg, const char *name);
+    const void *arg;
+};
+
 /* If tasks of both @a and @b can write to the same storage, return its name for a message ("volume
  * app_data" or a host path) as a new string. Otherwise return NULL. */
-char *storage_written_by_both(const struct spec *a, const struct spec *b);
+char *storage_written_by_both(struct volume_finder volumes, const struct spec *a,
+                              const struct spec *b);
 
 /* Like storage_written_by_both(), but a host path does not match a directory inside it. */
-char *storage_same_written_by_both(const struct spec *a, const struct spec *b);
+char *storage_same_written_by_both(struct volume_finder volumes, const struct spec *a,
+                                   const struct spec *b);
 
 /* Return true if the volumes @a and @b have the same driver options "type", "device" and "o". Unset
  * options count as equal. */

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "store/replication/replication.h"
-#include "store/storage/storage.h"
+#include "store/store.h"
 
 #include <stdarg.h>
 
@@ -77,15 +77,50 @@ static void check_slot_writer(const struct dataset *slot, const struct task *tas
         refuse_write(answer, WRITE_PREDECESSOR, "the previous task has yet to release its volumes");
 }
 
-static bool share_storage(const struct spec *a, const struct spec *b)
+bool write_rule_is_superseded(const struct task *task, const struct spec *spec,
+                              const struct task *tasks, size_t n)
 {
-    cleanup_free char *storage = storage_written_by_both(a, b);
+    for (size_t i = 0; i < n; i++)
+        if (tasks[i].slot == task->slot && tasks[i].node_id != task->node_id &&
+            tasks[i].desired != DESIRED_READY && tasks[i].id > task->id)
+            return spec->single || spec_writes_storage(spec);
+    return false;
+}
+
+static char *find_key_in_store(const void *store, const char *name)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    return store_find((struct store *)(uintptr_t)store, TABLE_VOLUME, name, &volume) == 0
+               ? storage_key_of_volume(&volume)
+               : NULL;
+}
+
+static char *find_key_in_index(const void *index, const char *name)
+{
+    const struct volume *volume = data_index_volume(index, name);
+    return volume ? storage_key_of_volume(volume) : NULL;
+}
+
+struct volume_finder volume_finder_of(struct store *store)
+{
+    return (struct volume_finder){find_key_in_store, store};
+}
+
+struct volume_finder volume_finder_of_index(const struct data_index *index)
+{
+    return (struct volume_finder){find_key_in_index, index};
+}
+
+static bool share_storage(struct volume_finder volumes, const struct spec *a, const struct spec *b)
+{
+    cleanup_free char *storage = storage_written_by_both(volumes, a, b);
     return storage != NULL;
 }
 
 /* Returns true if the service of @other wrote to the storage of @old when the revision of @old was
  * last current. The row of a revision is created when the next one replaces it. */
-static bool were_deployed_together(const struct write_claim *old, const struct write_claim *other)
+static bool were_deployed_together(struct volume_finder volumes, const struct write_claim *old,
+                                   const struct write_claim *other)
 {
     const struct revision *then = NULL;
     int64_t replaced_index = INT64_MAX;
@@ -100,13 +135,15 @@ static bool were_deployed_together(const struct write_claim *old, const struct w
             then = r;
     }
     return other->service->created_index < replaced_index &&
-           share_storage(old->spec, then ? &then->spec : &other->service->spec);
+           share_storage(volumes, old->spec, then ? &then->spec : &other->service->spec);
 }
 
 /* Returns true if a deploy has taken storage from the service of @old, and given it to @heir. */
-static bool passes_to(const struct write_claim *old, const struct write_claim *heir)
+static bool passes_to(struct volume_finder volumes, const struct write_claim *old,
+                      const struct write_claim *heir)
 {
-    return !share_storage(&old->service->spec, heir->spec) && !were_deployed_together(old, heir);
+    return !share_storage(volumes, &old->service->spec, heir->spec) &&
+           !were_deployed_together(volumes, old, heir);
 }
 
 static bool has_shared_volume(const struct datasets *data)
@@ -117,22 +154,26 @@ static bool has_shared_volume(const struct datasets *data)
     return false;
 }
 
-static void check_other_service(const struct datasets *data, const struct write_claim *claim,
-                                const struct write_claim *other, struct write_answer *answer)
+static void check_other_service(struct volume_finder volumes, const struct datasets *data,
+                                const struct write_claim *claim, const struct write_claim *other,
+                                struct write_answer *answer)
 {
     const struct task *task = claim->task, *theirs = other->task;
     if (theirs->service_id == task->service_id ||
         (theirs->node_id != task->node_id && !has_shared_volume(data)))
         return;
-    cleanup_free char *storage = storage_written_by_both(claim->spec, other->spec);
+    cleanup_free char *storage = storage_written_by_both(volumes, claim->spec, other->spec);
     if (!storage)
         return;
+    const bool is_heir = str_equal(task->stack, theirs->stack) && theirs->desired == DESIRED_END &&
+                         other->service->heir && str_equal(other->service->heir, task->service);
     /* Only one of two tasks that have not started may wait for the other. A task that has run
      * beside a service need not wait for that one's removal. */
     const bool must_wait =
-        other->service->removed
+        other->service->removed || is_heir
             ? task->run == 0
-            : (passes_to(other, claim) && theirs->state != TASK_WAITING) || passes_to(claim, other);
+            : (passes_to(volumes, other, claim) && theirs->state != TASK_WAITING) ||
+                  (str_equal(task->stack, theirs->stack) && passes_to(volumes, claim, other));
     if (must_wait)
         refuse_write(answer, WRITE_OTHER_SERVICE, "%s.%s still writes to %s", theirs->stack,
                      theirs->service, storage);
@@ -140,8 +181,9 @@ static void check_other_service(const struct datasets *data, const struct write_
 
 /* --- the rule --------------------------------------------------------------------------------- */
 
-struct write_answer write_rule_ask(const struct data_index *index, const struct write_claim *claim,
-                                   const struct write_claim *others, size_t others_n)
+static struct write_answer ask_rule(const struct data_index *index, struct volume_finder volumes,
+                                    const struct write_claim *claim,
+                                    const struct write_claim *others, size_t others_n)
 {
     struct write_answer answer = {0};
     if (claim->spec->mounts_n + others_n == 0)
@@ -159,9 +201,15 @@ struct write_answer write_rule_ask(const struct data_index *index, const struct 
     }
     for (size_t i = 0; i < others_n; i++) {
         check(others[i].task->id != claim->task->id);
-        check_other_service(&data, claim, &others[i], &answer);
+        check_other_service(volumes, &data, claim, &others[i], &answer);
     }
     return answer;
+}
+
+struct write_answer write_rule_ask(const struct data_index *index, const struct write_claim *claim,
+                                   const struct write_claim *others, size_t others_n)
+{
+    return ask_rule(index, volume_finder_of_index(index), claim, others, others_n);
 }
 
 struct write_answer write_rule_ask_store(struct store *store, const struct write_claim *claim,
@@ -170,7 +218,8 @@ struct write_answer write_rule_ask_store(struct store *store, const struct write
     if (claim->spec->mounts_n + others_n == 0)
         return (struct write_answer){0};
     struct data_index *index = data_index_read_for(store, claim->task, claim->spec);
-    const struct write_answer answer = write_rule_ask(index, claim, others, others_n);
+    const struct write_answer answer =
+        ask_rule(index, volume_finder_of(store), claim, others, others_n);
     data_index_free(index);
     return answer;
 }

@@ -10,6 +10,7 @@
 #define WHERRY_STORE_STORAGE_WRITE_RULE_H
 
 #include "store/storage/locate_task_data.h"
+#include "store/storage/storage.h"
 
 enum {
     WRITE_RULE_LEVEL = 12, /* from which the store applies the rule to the release of a task */
@@ -51,5 +52,15 @@ struct write_answer write_rule_ask_store(struct store *store, const struct write
 
 /* The part of the rule about one named @volume, for a writer on @node_id. Pure. */
 enum write_refusal write_rule_of_volume(const struct volume *volume, int64_t node_id);
+
+/* The part of the rule about a task that is to end, but has requests to answer first. Returns true
+ * if it may not start for them, because one of the @n @tasks of its service has taken its slot on
+ * another node. Pure. */
+bool write_rule_is_superseded(const struct task *task, const struct spec *spec,
+                              const struct task *tasks, size_t n);
+
+/* Return a finder for the volumes of @store, or for those of @index. */
+struct volume_finder volume_finder_of(struct store *store);
+struct volume_finder volume_finder_of_index(const struct data_index *index);
 
 #endif

@@ -72,7 +72,9 @@ static void add_neighbours(struct claimants *all, const struct agent_view *a)
         const bool will_run =
             b->task.desired == DESIRED_RUN && !b->row_gone && !task_is_terminal(b->state);
         cleanup_free char *storage =
-            runs || will_run ? storage_written_by_both(&a->spec, &b->spec) : NULL;
+            runs || will_run
+                ? storage_written_by_both(volume_finder_of(a->daemon->store), &a->spec, &b->spec)
+                : NULL;
         if (storage)
             add_claimant(all, a->daemon->store, &b->task, &b->spec)->task.state =
                 runs ? TASK_RUNNING : TASK_WAITING;
@@ -120,6 +122,32 @@ static void add_remote_users(struct claimants *all, const struct agent_view *a,
     record_free_list(&service_type, users, n);
 }
 
+static bool writes_shared_path(const struct agent_view *a)
+{
+    cleanup_path_uses struct path_uses uses = path_uses_of(&a->spec);
+    for (size_t i = 0; i < uses.n; i++) {
+        cleanup_of(host_path) struct host_path row = {0};
+        if (uses.list[i].writable &&
+            store_find(a->daemon->store, TABLE_HOST_PATH, uses.list[i].path, &row) == 0 &&
+            host_path_shared_identity(&row) != 0)
+            return true;
+    }
+    return false;
+}
+
+/* So can a host path at which several nodes see the same files. */
+static void add_remote_siblings(struct claimants *all, const struct agent_view *a)
+{
+    struct service *services;
+    size_t n;
+    store_list(a->daemon->store, TABLE_SERVICE, BY_STACK_ID, all->list->service.stack_id, &services,
+               &n);
+    for (size_t i = 0; i < n; i++)
+        if (services[i].id != a->task.service_id)
+            add_tasks_of(all, a, services[i].id);
+    record_free_list(&service_type, services, n);
+}
+
 bool write_gate_awaits_predecessor(const struct agent_view *a)
 {
     struct claimants all = {0};
@@ -142,6 +170,8 @@ static struct ruling check_write_rule(const struct agent_view *a, const void *st
         add_neighbours(&all, a);
         for (size_t i = 0; i < a->spec.mounts_n; i++)
             add_remote_users(&all, a, &a->spec.mounts[i]);
+        if (writes_shared_path(a))
+            add_remote_siblings(&all, a);
     }
     const struct write_answer answer = ask_for_first(&all, a->daemon->store);
     return answer.refusal == WRITE_ALLOWED

@@ -29,7 +29,7 @@
 #include "runtime/net/tcp_connections.h"
 #include "runtime/swap/swap_out.h"
 #include "runtime/swap/working_set.h"
-#include "store/storage/storage.h"
+#include "store/storage/write_rule.h"
 
 #include <sys/resource.h>
 #include <unistd.h>
@@ -173,13 +173,8 @@ static bool is_superseded(const struct agent_view *a)
 {
     struct task *tasks;
     size_t n;
-    bool found = false;
-    if (!a->spec.single && !spec_writes_storage(&a->spec))
-        return false;
     store_list(a->daemon->store, TABLE_TASK, BY_SERVICE_ID, a->task.service_id, &tasks, &n);
-    for (size_t i = 0; i < n; i++)
-        found |= tasks[i].slot == a->task.slot && tasks[i].node_id != a->task.node_id &&
-                 tasks[i].desired != DESIRED_READY && tasks[i].id > a->task_id;
+    const bool found = write_rule_is_superseded(&a->task, &a->spec, tasks, n);
     record_free_list(&task_type, tasks, n);
     return found;
 }

@@ -6,6 +6,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/storage/heir.h"
 #include "store/level.h"
 #include "store/spec/sidecars.h"
 #include "store/storage/write_rule.h"
@@ -66,6 +67,8 @@ int apply_service_stop(struct apply *apply, const struct change_service_stop *ch
     cleanup_of(service) struct service service = {0};
     if (find_service(apply, change->stack, change->service, &service, err) < 0 ||
         docker_run_refuse(&service, err) < 0)
+        return err->code;
+    if (change->start && service.stopped && heir_check(apply, &service, err) < 0)
         return err->code;
     struct sidecars sidecars = sidecars_of(apply->store, &service);
     set_stopped(apply, &service, change);

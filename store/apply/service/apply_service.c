@@ -9,6 +9,7 @@
 #include "base/digest.h"
 #include "base/reason.h"
 #include "store/apply/reserved_names.h"
+#include "store/apply/storage/heir.h"
 #include "store/level.h"
 #include "store/network/host_ports.h"
 #include "store/resource_owner.h"
@@ -264,6 +265,8 @@ int apply_service_scale(struct apply *apply, const struct change_service_scale *
     if (store_find(apply->store, TABLE_SERVICE, title, &service) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, title,
                               "no such service: %.130s", title);
+    if (change->replicas > service.spec.replicas && heir_check(apply, &service, err) < 0)
+        return err->code;
     return scale(apply, &service, change->replicas, err);
 }
 

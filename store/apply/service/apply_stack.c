@@ -18,6 +18,7 @@
 #include "store/apply/service/deploy_hooks.h"
 #include "store/apply/storage/apply_replication.h"
 #include "store/apply/storage/apply_storage_had_data.h"
+#include "store/apply/storage/heir.h"
 #include "store/apply/storage/volume_remounts.h"
 #include "store/apply/task/revision_proof.h"
 #include "store/level.h"
@@ -498,6 +499,9 @@ static int deploy_services(struct deploy *deploy, struct err *err)
     for (size_t i = 0; i < deploy->old_n; i++)
         retried[i] = depends_is_retried(deploy->apply, &deploy->services[i], deploy->services,
                                         deploy->old_n);
+    for (size_t i = 0; i < deploy->old_n; i++)
+        heir_note(deploy->apply, change, find_given(deploy, deploy->services[i].name),
+                  &deploy->services[i]);
     find_places(deploy);
     deploy->hooked = deploy_hooks_order(deploy->apply, change, deploy->services, deploy->old_n);
     deploy->fixed_first = store_level(deploy->apply->store) > LEVEL_FIRST;

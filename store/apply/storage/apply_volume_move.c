@@ -16,6 +16,7 @@
 #include "store/storage/volume_operation.h"
 
 enum {
+    ADVICE_LEVEL = 12, /* errors are stored, so all nodes must word them alike */
     DIRECTORY_MOVE_LEVEL = 12,
 };
 
@@ -123,9 +124,11 @@ static int get_movable(struct apply *apply, const char *name, struct volume *ret
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, name,
                               "volume '%.100s' not found, or it is not stored on any node", name);
     if (home.status != NODE_UP)
-        return err_set_reason(err, ERR_NOTFOUND, REASON_VOLUME_UNAVAILABLE, name,
-                              "cannot move volume %.100s: it is on %.60s, which is down", name,
-                              home.name);
+        return err_set_reason(
+            err, ERR_NOTFOUND, REASON_VOLUME_UNAVAILABLE, name,
+            "cannot move volume %.100s: it is on %.60s, which is down%s", name, home.name,
+            store_level(apply->store) >= ADVICE_LEVEL ? "; start that node, or see 'wherry status'"
+                                                      : "");
     if (*str_or_empty(ret->folder) && check_directory_movable(apply->store, ret, err) < 0)
         return err->code;
     if (pair_get(ret->options, ret->options_n, "type"))

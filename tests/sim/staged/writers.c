@@ -79,7 +79,7 @@ STAGED_RUN(writers_of_a_host_path_wait_for_that_of_a_directory_in_it)
     succeeds(N1, DEPLOY);
     programs_on_change = expect_one_writer;
     write_release(2, "", "volumes: ['/srv/files:/data'],", "");
-    expect(lines(succeeds(N1, DEPLOY), "shop.main still writes to /srv/files"));
+    expect(lines(succeeds(N1, DEPLOY), "shop.main still writes to /srv/files/inner"));
     expect(serving("db") == 1);
 }
 
@@ -106,4 +106,105 @@ STAGED_RUN(writers_of_nested_host_paths_are_not_taken_for_a_renamed_service)
     }
     write_media_service("shop", "renamed", "/srv/media");
     expect(lines(exits(2, N1, DEPLOY), "would write to /srv/media while shop.player still does"));
+}
+
+#define BOUND "driver_opts: {type: none, o: bind, device: /srv/files}"
+
+static void hand_directory_over(const char *from, const char *to, const char *volume)
+{
+    write_release(1, from, NULL, "");
+    succeeds(N1, DEPLOY);
+    programs_on_change = expect_one_writer;
+    write_release(2, "", to, volume);
+    expect(lines(succeeds(N1, DEPLOY), "shop.main still writes to /"));
+    expect(serving("db") == 1);
+}
+
+STAGED_RUN(writers_of_a_volume_wait_for_that_of_the_directory_that_it_binds)
+{
+    form_cluster_of(1);
+    file_mkdirs(machine_path(N1, "/srv/files"), 0755, NULL);
+    hand_directory_over("volumes: ['/srv/files:/data'],", MOUNT, BOUND);
+}
+
+STAGED_RUN(writers_of_a_project_directory_wait_for_that_of_a_directory_in_it)
+{
+    form_cluster_of(1);
+    file_mkdirs(machine_path(N1, "/root/shop/files/inner"), 0755, NULL);
+    hand_directory_over("volumes: ['./files/inner:/data'],", "volumes: ['./files:/data'],", "");
+}
+
+/* Nodes that are containers on one machine share its directories, and have its boot ID. */
+static void share_kernel(void)
+{
+    static const char path[] = "/proc/sys/kernel/random/boot_id";
+    cleanup_buf struct buf id = BUF_INIT;
+    expect(file_read(machine_path(N1, path), 64, &id, NULL) == 0);
+    expect(file_write_fast(machine_path(N2, path), id.data, id.len, 0644, NULL) == 0);
+}
+
+STAGED_RUN(writers_of_a_shared_host_path_wait_for_another_node)
+{
+    form_cluster_of(2);
+    file_mkdirs(ROOTS "/server/files/old", 0755, NULL);
+    share_kernel();
+    hand_directory_over("volumes: ['/server/files:/data']," ON(n1),
+                        "volumes: ['/server/files:/data']," ON(n2), "");
+}
+
+static void write_only_db(const char *volume)
+{
+    compose("shop",
+            "volumes: {data: {%s}}\nservices: {db: {" MOUNT
+            "image: db, environment: {SERVICE: db}}}",
+            volume);
+}
+
+STAGED_RUN(writers_a_rename_is_noticed_when_a_host_path_becomes_a_volume)
+{
+    form_cluster_of(1);
+    file_mkdirs(machine_path(N1, "/srv/files"), 0755, NULL);
+    write_media_service("shop", "main", "/srv/files");
+    succeeds(N1, DEPLOY);
+    write_only_db(BOUND);
+    expect(lines(exits(2, N1, DEPLOY), "would write to /srv/files while shop.main still does"));
+}
+
+static void rename_while_idle(const char *stop, const char *start)
+{
+    form_cluster_of(1);
+    write_release(1, MOUNT, NULL, "");
+    succeeds(N1, DEPLOY);
+    succeeds(N1, "%s", stop);
+    write_only_db("");
+    succeeds(N1, DEPLOY);
+    expect(lines(exits(2, N1, "%s", start), "db has taken over volume shop_data"));
+    expect(!running("main"));
+    write_release(1, MOUNT, MOUNT, "");
+    succeeds(N1, DEPLOY);
+    succeeds(N1, "%s", start);
+    expect(serving("main") == 1 && serving("db") == 1);
+}
+
+STAGED_RUN(writers_a_stopped_service_does_not_start_beside_its_heir)
+{
+    rename_while_idle("stop shop.main", "start shop");
+}
+
+STAGED_RUN(writers_a_service_without_replicas_does_not_grow_beside_its_heir)
+{
+    rename_while_idle("scale shop.main=0", "scale shop.main=1");
+}
+
+STAGED_RUN(writers_a_move_succeeds_although_its_service_is_removed_meanwhile)
+{
+    form_cluster_of(2);
+    write_release(1, MOUNT, NULL, "");
+    succeeds(N1, DEPLOY);
+    struct user_command *move =
+        wherry_start(N1, "volume move shop_data n%d", 2 - next_running("main", NULL)->machine);
+    pass_time(5000);
+    write_only_db("");
+    succeeds(N1, DEPLOY " --prune");
+    expect(wherry_await(move)->status == 0);
 }

@@ -104,7 +104,8 @@ int mount_probe(const char *path, struct err *err)
 /* Every machine has the file server's directory at /server. */
 int volume_mount(const char *path, const struct volume_mount *m, struct err *err)
 {
-    cleanup_free char *share = str_printf("/server%s", strchr(m->device, ':') + 1);
+    const char *colon = strchr(m->device, ':');
+    cleanup_free char *share = colon ? str_printf("/server%s", colon + 1) : str_copy(m->device);
     if (volume_is_mounted(path))
         return 0;
     if (boundary_may_fail("mount", err) < 0 || file_mkdirs(share, 0755, err) < 0)
