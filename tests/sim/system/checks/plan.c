@@ -32,7 +32,9 @@ static void on_planned_deploy(const struct stack_file *file, const struct step *
     planned.is_alone = was_deploy_alone;
     planned.is_steady = !faults_are_on() && !outage_is_on(ANY) && census.git.sources_n == 0;
     FOR_EACH_SERVICE (stack, role) {
-        planned.is_steady &= !census_is_changing(stack, role);
+        /* A job that ends makes room on its node. */
+        planned.is_steady &= !census_is_changing(stack, role) &&
+                             !(role == JOB && next_running(role_title(stack, role), NULL));
         const struct service_info *s = census_service(stack, role);
         const bool may_roll_back =
             s && s->spec.update.failure == FAILURE_ROLLBACK && census_is_changing(stack, role);
