@@ -274,6 +274,13 @@ static void on_done(void *arg)
     on_idle(run);
 }
 
+/* Returns true if the service that is to load the dump of @row still has its volume. */
+static bool read_loader(struct store *store, const struct offsite_restore *row, struct service *ret)
+{
+    return store_find(store, TABLE_SERVICE, str_or_empty(row->service), ret) == 0 &&
+           !ret->removed && offsite_restore_is_mounted(row, ret->stack, ret->name, 0, &ret->spec);
+}
+
 static struct restore_input *prepare(struct restore_run *run, const struct offsite_restore *row)
 {
     struct store *store = run->daemon->store;
@@ -295,9 +302,7 @@ static struct restore_input *prepare(struct restore_run *run, const struct offsi
         offsite_images_find(store, row->destination, &in->image);
     if (row->kind == OFFSITE_FILE)
         offsite_file_find(store, row->destination, &in->file);
-    if (store_find(store, TABLE_SERVICE, str_or_empty(row->service), &loader) == 0 &&
-        !loader.removed &&
-        offsite_restore_is_mounted(row, loader.stack, loader.name, 0, &loader.spec))
+    if (read_loader(store, row, &loader))
         offsite_dump_loader(&loader.spec.backup, &in->loader);
     return in;
 }
@@ -381,6 +386,15 @@ static enum dump_load_task condition_of(const struct agent_view *a)
 static void start_load(struct restore_run *run, const struct offsite_restore *row)
 {
     const struct agent_view *a = find_loader(run->daemon, row);
+    cleanup_of(service) struct service loader = {0};
+    /* A removed service may be deployed again, and status asks for that. For this one, the tasks
+     * that mount the volume now would wait for good. */
+    if (!a && !read_loader(run->daemon->store, row, &loader) && loader.id != 0 && !loader.removed) {
+        prepare(run, row);
+        err_set(&run->err, ERR_CONFLICT, "cannot load the dump: %.100s no longer mounts the volume",
+                str_or_empty(row->service));
+        report_result(run, row);
+    }
     if (!a)
         return;
     struct restore_input *in = prepare(run, row);

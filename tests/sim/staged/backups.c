@@ -106,6 +106,22 @@ STAGED_RUN(clients_are_kept_out_while_a_dump_is_loaded)
     expect(!lines(succeeds(N1, "backup restores"), "loading the dump"));
 }
 
+STAGED_RUN(a_restore_ends_when_a_deploy_takes_the_volume_from_the_service_that_loads_it)
+{
+    deploy_with_target("x-wherry: {backup: {dump: [dump], restore: [load]}}");
+    succeeds(N1, "backup now app_data");
+    data_give_up_all();
+    succeeds(N1, "stop app");
+    succeeds(N1, "volume restore -d app_data --at latest");
+    within(30, lines(succeeds(N1, "backup restores"), "app.db"));
+    compose("app", "{services: {db: {image: db}, heir: {image: db, volumes: ['data:/named'],"
+                   " environment: {SERVICE: shop.heir}}}, volumes: {data: {}}}");
+    succeeds(N1, "deploy -d -f app/compose.yaml");
+    within(120, serving("shop.heir") == 1);
+    expect(lines(succeeds(N1, "backup restores"), "failed.*app.db no longer"));
+    expect(data_is_on_a_disk("shop.db 0 0\n"));
+}
+
 static const char *path_of_marker(void)
 {
     const struct box *b = next_running("shop.db", NULL);
