@@ -70,9 +70,12 @@ int exec_start(struct runtime *rt, const char *id, const char *name, const struc
 {
     (void)rt, (void)name;
     fiber_sleep(world_below(50));
-    const struct box *b = box_running(id, err);
-    if (!b || boundary_may_fail("exec", err) < 0)
+    struct box *b = box_running(id, err);
+    if (!b || boundary_may_fail("exec", err) < 0) {
+        if (b && str_equal(spec->argv[0], "hook") && world->now_ms < b->started_ms + 1000)
+            b->unready_run = b->run;
         return err->code;
+    }
     str_fill(started.command, sizeof(started.command), spec->argv[0]);
     snprintf(started.rows, sizeof(started.rows), "%s/rows", b->mount.source);
     return 0;

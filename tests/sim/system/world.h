@@ -161,7 +161,8 @@ struct box {
     bool rebooted;
     int64_t run, slot;
     int starts;
-    int64_t lost_run; /* the last one that a power cut has ended */
+    int64_t lost_run;    /* the last one that a power cut has ended */
+    int64_t unready_run; /* the last one whose post_start hook has failed */
     int exit_code;
     int64_t started_ms, finished_ms, stop_due_ms, deadline_ms;
     struct behaviour does;

@@ -105,8 +105,8 @@ static void judge_stop(const struct box *b, struct permit_object who, int exit_c
 {
     const unsigned exceptions = PERMIT(LOST_NODE) | PERMIT(NO_LEASE) | PERMIT(BACKUP_STOP);
     (void)exit_code;
-    if (!b->serves || b->asleep_run == b->run || machine_is_in_shutdown(b->machine) ||
-        permit_find(PERMIT(ASKED_STOP), who))
+    if (!b->serves || b->asleep_run == b->run || b->unready_run == b->run ||
+        machine_is_in_shutdown(b->machine) || permit_find(PERMIT(ASKED_STOP), who))
         return;
     if (violates(CHECK_UNASKED_STOP, is_left_available(b, who), permit_find(exceptions, who)))
         violation("stops-last-task-unasked", "%s of %s on n%d is stopped, and no other task serves",
