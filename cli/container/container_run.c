@@ -8,7 +8,6 @@
 #include "cli/container/container.h"
 #include "cli/container/container_attend.h"
 #include "cli/container/container_options.h"
-#include "cli/resource/volume_across_nodes.h"
 
 enum {
     CREATE_MS = 120000,
@@ -64,16 +63,19 @@ static void warn_of_volumes_elsewhere(struct cli *cli, const struct container_cr
         return;
     for (size_t i = 0; i < r->spec.mounts_n; i++) {
         const struct mount_spec *mount = &r->spec.mounts[i];
-        cleanup_of(volume_info) struct volume_info volume = {0};
-        if (mount->kind != MOUNT_VOLUME ||
-            !volume_locate(cli, str_or_empty(mount->source), &volume) || !volume.home ||
-            str_equal(r->node, volume.node))
+        const struct volume_request request = {.volume = mount->source};
+        cleanup_of(volume_locate_reply) struct volume_locate_reply found = {0};
+        struct err ignored;
+        if (mount->kind == MOUNT_VOLUME && *str_or_empty(mount->source))
+            cli_call(cli, "volume.locate", &request, &found, &ignored);
+        const struct volume_info *volume = found.volumes;
+        if (found.volumes_n != 1 || !volume->home || str_equal(r->node, volume->node))
             continue;
         cleanup_free char *node = name_of_chosen_node(cli, r);
-        if (node && !str_equal(node, volume.node))
+        if (node && !str_equal(node, volume->node))
             cli_warn("volume %s is on %s, so this container gets a separate volume of that name on "
                      "%s; to use the data, pass --node %s",
-                     volume.name, volume.node, node, volume.node);
+                     volume->name, volume->node, node, volume->node);
     }
 }
 

@@ -43,7 +43,7 @@ void heir_note(struct apply *apply, const struct change_stack_deploy *change, bo
     const char *heir = is_named ? NULL : find_heir(apply->store, change, service);
     if (str_equal(str_or_empty(heir), str_or_empty(service->heir)))
         return;
-    free(service->heir);
+    cleanup_free char *former = service->heir;
     service->heir = str_copy(heir);
     apply_put(apply, TABLE_SERVICE, service);
 }
