@@ -72,6 +72,10 @@ void permit_withdraw(const struct step *step)
 static bool awaits_start(struct permit_object o)
 {
     const struct service_info *s = census_service(o.stack, o.role);
+    /* A later run of a job may overtake one that waits for its image. */
+    for (const struct task_info *t = NULL; o.role == JOB && (t = census_task(o.stack, JOB, t));)
+        if (t->run == 0 && str_equal(t->desired, "run") && !str_equal(t->state, "failed"))
+            return true;
     return s && !s->stopped && s->running < s->replicas && !census_has_completed(o.stack, o.role) &&
            !str_equal(s->state, "failed");
 }
