@@ -23,6 +23,7 @@
 #include "store/offsite/offsite_restores.h"
 #include "store/storage/file_volume.h"
 #include "store/storage/volume_move.h"
+#include "store/storage/volume_users.h"
 
 enum {
     TRIES = 3,
@@ -383,13 +384,28 @@ static enum dump_load_task condition_of(const struct agent_view *a)
     return a->health->status == HEALTH_HEALTHY ? LOADER_HEALTHY : LOADER_UNHEALTHY;
 }
 
+/* A removed service may be deployed again, and status asks for that. But one that has given its
+ * volume up is not going to load it, and those that mount it now would wait for good. */
+static bool has_lost_loader(struct store *store, const struct offsite_restore *row)
+{
+    cleanup_of(service) struct service loader = {0};
+    struct service *users;
+    size_t n;
+    if (read_loader(store, row, &loader))
+        return false;
+    bool is_lost = loader.id != 0 && !loader.removed;
+    volume_users_list(store, str_or_empty(row->storage), &users, &n);
+    for (size_t i = 0; i < n; i++)
+        is_lost |= !users[i].removed && offsite_restore_is_mounted(
+                                            row, users[i].stack, users[i].name, 0, &users[i].spec);
+    record_free_list(&service_type, users, n);
+    return is_lost;
+}
+
 static void start_load(struct restore_run *run, const struct offsite_restore *row)
 {
     const struct agent_view *a = find_loader(run->daemon, row);
-    cleanup_of(service) struct service loader = {0};
-    /* A removed service may be deployed again, and status asks for that. For this one, the tasks
-     * that mount the volume now would wait for good. */
-    if (!a && !read_loader(run->daemon->store, row, &loader) && loader.id != 0 && !loader.removed) {
+    if (!a && has_lost_loader(run->daemon->store, row)) {
         prepare(run, row);
         err_set(&run->err, ERR_CONFLICT, "cannot load the dump: %.100s no longer mounts the volume",
                 str_or_empty(row->service));

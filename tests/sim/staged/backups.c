@@ -106,7 +106,7 @@ STAGED_RUN(clients_are_kept_out_while_a_dump_is_loaded)
     expect(!lines(succeeds(N1, "backup restores"), "loading the dump"));
 }
 
-STAGED_RUN(a_restore_ends_when_a_deploy_takes_the_volume_from_the_service_that_loads_it)
+static void hand_over_during_load(const char *db)
 {
     deploy_with_target("x-wherry: {backup: {dump: [dump], restore: [load]}}");
     succeeds(N1, "backup now app_data");
@@ -114,12 +114,24 @@ STAGED_RUN(a_restore_ends_when_a_deploy_takes_the_volume_from_the_service_that_l
     succeeds(N1, "stop app");
     succeeds(N1, "volume restore -d app_data --at latest");
     within(30, lines(succeeds(N1, "backup restores"), "app.db"));
-    compose("app", "{services: {db: {image: db}, heir: {image: db, volumes: ['data:/named'],"
-                   " environment: {SERVICE: shop.heir}}}, volumes: {data: {}}}");
-    succeeds(N1, "deploy -d -f app/compose.yaml");
+    compose("app",
+            "{services: {%s heir: {image: db, volumes: ['data:/named'],"
+            " environment: {SERVICE: shop.heir}}}, volumes: {data: {}}}",
+            db);
+    succeeds(N1, "deploy --prune -d -f app/compose.yaml");
     within(120, serving("shop.heir") == 1);
     expect(lines(succeeds(N1, "backup restores"), "failed.*app.db no longer"));
     expect(data_is_on_a_disk("shop.db 0 0\n"));
+}
+
+STAGED_RUN(a_restore_ends_when_a_deploy_takes_the_volume_from_the_service_that_loads_it)
+{
+    hand_over_during_load("db: {image: db},");
+}
+
+STAGED_RUN(a_restore_ends_when_a_deploy_renames_the_service_that_loads_it)
+{
+    hand_over_during_load("");
 }
 
 static const char *path_of_marker(void)

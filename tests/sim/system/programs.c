@@ -82,8 +82,12 @@ static void read_own_rows(const struct box *b, bool at_start)
     cleanup_free char *file = str_printf("/proc/self/fd/%d/rows", b->mount.fd);
     cleanup_buf struct buf rows = BUF_INIT;
     file_read(file, ROWS_MAX, &rows, NULL);
-    sizes[b - world->boxes] = (off_t)rows.len;
-    data_on_read(b, str_or_empty(rows.data), at_start);
+    /* Nothing is written to the copy of a node that is cut off, or that is being removed. Its rows
+     * are judged once it takes writes again. */
+    const bool is_frozen = mirror_below(b) && !mirror_takes_writes(mirror_below(b));
+    sizes[b - world->boxes] = is_frozen ? -1 : (off_t)rows.len;
+    if (!is_frozen)
+        data_on_read(b, str_or_empty(rows.data), at_start);
 }
 
 static void notice_changed_rows(const struct box *b)

@@ -215,9 +215,7 @@ static bool is_replaced(const struct followed_data *d, const struct box *b)
 void data_on_read(const struct box *b, const char *rows, bool at_start)
 {
     struct followed_data *d = entry_of(b);
-    const struct copy *copy = mirror_below(b);
-    /* Nothing is written to the copy of a node that is cut off, or that is being removed. */
-    if ((copy && !mirror_takes_writes(copy)) || is_replaced(d, b))
+    if (is_replaced(d, b))
         return;
     const struct row_set found = parse_rows(d, rows);
     const int64_t missing = last_missing(&d->rows, &found);
