@@ -65,7 +65,9 @@ play() { # play SEED
     test_case "seed $1: nothing crashes" none "${crashed[@]}"
     test_case "seed $1: everything ends" none "${hung[@]}"
     test_case "seed $1: the sanitizers report nothing" no_reports
-    test_case "seed $1: containers have run" grep -Eq ' [1-9][0-9]*/[0-9]+ running' "$LAB_RUN/transcript"
+    # In some stories, every release is broken.
+    ! grep -q ' deploy .*, simulated 0$' "$LAB_RUN/transcript" ||
+        test_case "seed $1: containers have run" grep -Eq ' [1-9][0-9]*/[0-9]+ running' "$LAB_RUN/transcript"
     echo "note seed $1: $((compared - ${#disagreements[@]})) of $compared commands ended as simulated"
     [ ${#disagreements[@]} = 0 ] || printf '     | %s\n' "${disagreements[@]}"
     if [ $failed != "$failed_before" ] || [ ${#disagreements[@]} != 0 ]; then
