@@ -197,6 +197,9 @@ static enum handover next_handover(const struct subject *s, const struct node *t
         return HANDOVER_RELEASED;
     if (!is_up(s->home) || (replication_doubts_primary(r) && !r->primary.failed))
         return may_fail_over(s) ? HANDOVER_FAILOVER : HANDOVER_NONE;
+    if (to && to->id == requested_node(s) && r->handover == HANDOVER_NONE && !r->primary.failed &&
+        has_unfinished_work(s))
+        return HANDOVER_NONE;
     bool ready = to == s->second && (r->primary.failed || group_is_on(s, to->id, false));
     return ready ? HANDOVER_PLANNED : HANDOVER_NONE;
 }

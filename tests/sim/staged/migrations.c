@@ -174,6 +174,13 @@ STAGED_RUN(a_drain_lets_a_migration_finish_before_its_volume_switches_to_the_sec
     drain_meanwhile(AS_SERVICE ", volumes: ['mirrored:/data']");
 }
 
+STAGED_RUN(the_move_of_a_volume_with_two_copies_lets_a_migration_finish)
+{
+    const int machine = begin_second_release(AS_SERVICE ", volumes: ['mirrored:/data']");
+    succeeds(N1, "volume move app_mirrored n%d", machine == N1 ? 2 : 1);
+    expect_one_whole_run();
+}
+
 STAGED_RUN(a_migration_does_not_run_again_because_its_daemon_restarts)
 {
     const int machine = begin_second_release(AS_SERVICE);
