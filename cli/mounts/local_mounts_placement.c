@@ -94,7 +94,7 @@ void local_mounts_follow_services(struct local_mounts *b)
 void local_mounts_warn_of_placement(struct local_mounts *b)
 {
     const char *stack = b->project->name, *node = b->look.node;
-    for (const struct source *s = b->sources; s < b->sources + b->n; s++) {
+    for (const struct source *s = b->sources; s && s < b->sources + b->n; s++) {
         if (s->unsuited && s->in_place)
             buf_printf(&b->warnings,
                        "%s keeps %s on %s, which lacks a device, path or label that it needs; to "

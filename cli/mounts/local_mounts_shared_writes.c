@@ -179,7 +179,7 @@ static void warn_readers(struct local_mounts *b, const struct source *s)
 void local_mounts_keep_live(struct local_mounts *b)
 {
     replace_own_uses(b);
-    for (struct source *s = b->sources; s < b->sources + b->n; s++) {
+    for (struct source *s = b->sources; s && s < b->sources + b->n; s++) {
         if (s->fate == FATE_VOLUME && s->writable && (*s->name != '/' || b->look.here))
             warn_readers(b, s);
         if (is_copied(s))
