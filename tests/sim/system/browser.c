@@ -3,10 +3,13 @@
  * "browser TOKEN METHOD JSON..." submits a dialog of the web UI (node/frontend/ui/app/actions.jsx):
  * it posts each request in turn, until one fails. The daemon's HTTP server is real. It listens on a
  * Unix socket, because TCP's timing would vary, and a call with a token has the same rights there.
+ *
+ * "browser TOKEN deploy STACK" pastes ./compose.yaml, and deploys it as draft.js does.
  */
 #include "world.h"
 
 #include "base/digest.h"
+#include "base/fs/file.h"
 #include "base/text/json_path.h"
 
 #include <errno.h>
@@ -69,7 +72,8 @@ static int code_of_refusal(const json_t *reply)
     return ERR_INTERNAL;
 }
 
-static int post(const char *token, const char *method, const char *json)
+/* The caller frees *@ret_reply, which is set only on success. */
+static int post(const char *token, const char *method, const char *json, json_t **ret_reply)
 {
     const struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = HTTP_SOCKET};
     cleanup_close int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -87,15 +91,52 @@ static int post(const char *token, const char *method, const char *json)
         return ERR_UNKNOWN;
     fputs(gap + strlen("\r\n\r\n"), stdout);
     const int code = str_starts(answer.data, "HTTP/1.1 2") ? 0 : code_of_refusal(reply);
-    json_decref(reply);
+    if (code == 0)
+        *ret_reply = reply;
+    else
+        json_decref(reply);
     return code;
+}
+
+/* This takes @request. */
+static int post_object(const char *token, const char *method, json_t *request, json_t **ret_reply)
+{
+    cleanup_free char *json = json_dumps(request, JSON_COMPACT);
+    json_decref(request);
+    return post(token, method, json, ret_reply);
+}
+
+/* Returns an exit status. */
+static int deploy(const char *token, const char *stack)
+{
+    cleanup_buf struct buf text = BUF_INIT;
+    json_auto_t *started = NULL;
+    check(file_read("compose.yaml", ROWS_MAX, &text, NULL) == 0);
+    int code = post_object(token, "compose.start",
+                           json_pack("{ss,ss,sb,sb,sb}", "text", text.data, "stack", stack,
+                                     "deploy", 1, "adopt", 1, "yes", 1),
+                           &started);
+    while (code == 0) {
+        json_auto_t *progress = NULL;
+        code = post_object(
+            token, "compose.progress",
+            json_pack("{sO,si}", "job", json_object_get(started, "job"), "wait_ms", 1000),
+            &progress);
+        if (json_is_true(json_object_get(progress, "done")))
+            return (int)json_integer_value(json_object_get(progress, "status"));
+    }
+    return err_exit_status(started ? ERR_UNKNOWN : code);
 }
 
 int browser_main(int argc, char **argv)
 {
     int code = 0;
     check(argc >= 4);
-    for (int i = 3; i < argc && code == 0; i++)
-        code = post(argv[1], argv[2], argv[i]);
+    if (str_equal(argv[2], "deploy"))
+        return deploy(argv[1], argv[3]);
+    for (int i = 3; i < argc && code == 0; i++) {
+        json_auto_t *reply = NULL;
+        code = post(argv[1], argv[2], argv[i], &reply);
+    }
     return err_exit_status(code);
 }

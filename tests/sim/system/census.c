@@ -135,6 +135,16 @@ const struct service_info *census_service(int stack, int role)
     return found;
 }
 
+bool census_is_stopped(int stack, int role)
+{
+    for (size_t i = 0; i < census.services.services_n; i++) {
+        const struct service_info *s = &census.services.services[i];
+        if (!s->removed && s->stopped && is_of_service(s->name, stack, role))
+            return true;
+    }
+    return false;
+}
+
 int census_release(int stack, int role)
 {
     const struct service_info *s = census_service(stack, role);

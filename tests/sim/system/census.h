@@ -42,6 +42,9 @@ int census_main(int argc, char **argv);
  * being removed does not count. */
 const struct service_info *census_service(int stack, int role);
 
+/* Return true if this service is stopped under either of its names. */
+bool census_is_stopped(int stack, int role);
+
 /* Return the release that this service is to run, or 0 if there is no such service. */
 int census_release(int stack, int role);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The processes that daemons start (git.c). They run like commands, and end with their daemon. */
+/* The processes that daemons start (spawn.c). They run like commands, and end with their daemon. */
 #include "coordinator.h"
 
 static struct user_command *running[CHILDREN];
@@ -9,7 +9,7 @@ static void step_child(struct child *child, struct user_command **command)
     const struct sim_process *daemon = &world->processes[child->machine];
     const bool orphaned = !daemon->pid || daemon->life != child->life;
     if (child->state == CHILD_WANTED && !orphaned && user_command_has_room()) {
-        *command = user_command_start(child->machine, child->directory, CHILD_ARGUMENTS);
+        *command = user_command_start(child->machine, child->directory, child->command);
         child->state = CHILD_RUNNING;
     }
     if (*command && (*command)->process && (orphaned || child->state == CHILD_CANCELED))

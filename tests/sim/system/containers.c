@@ -121,6 +121,8 @@ static void read_behaviour(const struct container_spec *spec, struct behaviour *
                                .only_once = strstr(traits, "rm")};
     str_fill(does->service, sizeof(does->service), variable(spec, "SERVICE"));
     str_fill(does->meant_for, sizeof(does->meant_for), variable(spec, "FOR"));
+    if (*variable(spec, "OWNER") && !str_equal(variable(spec, "OWNER"), does->meant_for))
+        str_fill(does->meant_for, sizeof(does->meant_for), "both");
     does->is_renamed = strstr(traits, "renamed");
     str_fill(does->needs, sizeof(does->needs), variable(spec, "NEEDS"));
 }
@@ -133,7 +135,8 @@ static bool is_production_data(const char *source)
         if (strstr(source, named) || strstr(source, of_slot))
             return true;
     }
-    return str_starts(source, "/srv/");
+    cleanup_free char *rows = str_printf("%s/rows", source);
+    return str_starts(source, "/srv/") || file_exists(rows);
 }
 
 static int read_mount(const struct container_spec *spec, struct box *b, struct err *err)
@@ -168,6 +171,7 @@ static int start_box(const char *id, int64_t run, int64_t step, const struct con
                      int64_t memory, struct err *err)
 {
     fiber_sleep(world_below(START_MAX_MS));
+    fiber_reach_crash_point();
     if (boundary_may_fail("start", err) < 0)
         return err->code;
     struct box *b = box_get(id);
@@ -196,6 +200,7 @@ static int start_box(const char *id, int64_t run, int64_t step, const struct con
     b->rebooted = b->serves = b->paused = b->asleep = b->busy = false;
     b->fresh = world->boxes_changed = true;
     fiber_sleep(1); /* the coordinator mounts its directory */
+    fiber_reach_crash_point();
     return 0;
 }
 
@@ -396,8 +401,15 @@ int container_cap(struct runtime *rt, const char *id, const struct group_limits 
 int quota_group_limit(struct runtime *rt, const char *group, const struct group_limits *limits,
                       struct err *err)
 {
-    (void)rt, (void)group, (void)limits;
-    return boundary_may_fail("limit", err);
+    struct quota_cgroup *groups = world->machines[me->machine].cgroups, *g = groups;
+    (void)rt;
+    if (boundary_may_fail("limit", err) < 0)
+        return err->code;
+    while (g < groups + CGROUPS_MAX - 1 && *g->name && !str_equal(g->name, group))
+        g++;
+    check(str_fill(g->name, sizeof(g->name), group));
+    g->memory_bytes = limits->memory_bytes;
+    return 0;
 }
 
 int container_set_quota_group(struct runtime *rt, const char *id, const char *group,

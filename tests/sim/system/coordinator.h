@@ -18,9 +18,9 @@
 
 #include <stdio.h>
 
-#define VOLUMES_AWAY    "/.volumes" /* a missing disk for volumes, or the directory that it covers */
-#define ROOTS           "/tmp"      /* of the machines; hidden by a file system of ours */
-#define CHILD_ARGUMENTS "git-job"   /* of the only child that daemons start */
+#define VOLUMES_AWAY "/.volumes"  /* a missing disk for volumes, or the directory that it covers */
+#define NOTES        "rows-notes" /* a file of the project in a writable directory */
+#define ROOTS        "/tmp"       /* of the machines; hidden by a file system of ours */
 
 /* --- processes.c ------------------------------------------------------------------------------ */
 
@@ -192,6 +192,9 @@ void mirrors_on_power_cut(int machine);
 
 /* --- programs.c ------------------------------------------------------------------------------- */
 
+/* If set, programs also keep a directory "tree", in which they rename and overwrite files. */
+extern bool programs_have_trees;
+
 /* If set, this is called when the program of @box starts. It may change box->does. */
 extern void (*programs_on_start)(struct box *box);
 
@@ -207,6 +210,10 @@ void program_write(const struct box *box, const char *path);
 
 /* The same, with @text in place of the container's ID. */
 void program_write_text(const struct box *box, const char *path, const char *text);
+
+/* Let the program of @box add @line to a file of the project in its mount. Returns false if it has
+ * none. */
+bool program_edit_notes(const struct box *box, const char *line);
 
 /* Let the programs notice now if somebody else has changed their rows. */
 void programs_read(void);

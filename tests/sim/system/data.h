@@ -8,6 +8,10 @@
 /* The program of @box finds @rows, either @at_start or because its file has changed under it. */
 void data_on_read(const struct box *box, const char *rows, bool at_start);
 
+/* The program of @box, which has just read its rows, finds the tree that it wrote with the row
+ * @number. With -1, that is missing or not whole. */
+void data_on_read_tree(const struct box *box, int64_t number);
+
 /* Return the row that the program of @box writes next. */
 const char *data_next_row(const struct box *box);
 

@@ -148,6 +148,7 @@ static int sync_file(int fd, bool whole_file_system)
         return -1;
     if (!disk_find(fd, "", &file))
         return 0;
+    fiber_reach_crash_point();
     disk_wait();
     if (whole_file_system)
         disk_store_file_system(&file, true);

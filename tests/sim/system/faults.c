@@ -11,6 +11,7 @@
 
 enum {
     FAILING_PERMILLE = 200,
+    BLACKOUT_MS = 1000,
     BEHIND_MS = 10000, /* for which a second copy misses writes */
     AWAY_MAX_MS = 45000,
 };
@@ -40,6 +41,16 @@ static void stop_daemon(const struct step *s)
 static void cut_power(const struct step *s)
 {
     machine_cut_power(s->about.node);
+}
+
+/* The victim is the last to come back. */
+static void black_out(const struct step *s)
+{
+    for (int machine = 0; machine < NODES; machine++)
+        machine_cut_power(machine);
+    pass_time(BLACKOUT_MS);
+    for (int i = 1; i < NODES; i++)
+        machine_start((s->about.node + i) % NODES);
 }
 
 static void shut_down(const struct step *s)
@@ -224,18 +235,21 @@ static void stay_away(const struct step *s)
     }
 
 const struct action faults[] = {
-    ROW(OUTAGE, "the daemon of <node> is killed", kill_daemon, start_again),
-    ROW(OUTAGE | ORDERLY, "the daemon of <node> is stopped", stop_daemon, start_again),
+    ROW(OUTAGE | DAEMON_ONLY, "the daemon of <node> is killed", kill_daemon, start_again),
+    ROW(OUTAGE | ORDERLY | DAEMON_ONLY, "the daemon of <node> is stopped", stop_daemon,
+        start_again),
     ROW(OUTAGE, "<node> loses power", cut_power, start_again),
     ROW(OUTAGE, "<node> loses power", cut_power, start_again),
     ROW(OUTAGE | ORDERLY, "<node> is shut down", shut_down, start_again),
+    ROW(OUTAGE | ALL_NODES | ORDERLY, "all nodes lose power, and <node> stays off", black_out,
+        start_again, .needs = ITS_NODE | NO_OUTAGE),
     ROW(ONLY_SIMULATED, "the clock of <node> is ahead", set_clock_forward, set_clock_right),
     ROW(ONLY_SIMULATED, "the clock of <node> is behind", set_clock_back, set_clock_right),
     ROW(0, "another program listens on the ports of <stack> on <node>", take_port, free_port),
     ROW(OUTAGE, "<node> reboots, and the disk with its volumes is missing", lose_disk, find_disk),
     ROW(OUTAGE, "the disk of <node> is full", fill_disk, free_disk),
     ROW(OUTAGE | ONLY_SIMULATED, "the disk of <node> is slow", slow_disk_down, speed_disk_up),
-    ROW(ONLY_SIMULATED, "the second copies on <node> are damaged", damage_copies, NULL),
+    ROW(ONLY_SIMULATED | DAMAGES, "the second copies on <node> are damaged", damage_copies, NULL),
     ROW(OUTAGE, "<node> is cut off", cut_off, reconnect),
     ROW(OUTAGE, "<node> is cut off", cut_off, reconnect),
     ROW(OUTAGE | TWO_NODES, "nothing from <node> reaches the next node", cut_one_way,

@@ -109,6 +109,15 @@ void fiber_await(int64_t deadline_ms)
     block(&anything, deadline_ms);
 }
 
+void fiber_reach_crash_point(void)
+{
+    if (!me || me >= world->processes + MACHINES || world->crash_points_left == 0 ||
+        --world->crash_points_left > 0)
+        return;
+    world->crash_machine = me->machine;
+    fiber_sleep(CRASH_POINT_MS + 1);
+}
+
 void process_exit(int status)
 {
     fflush(NULL);

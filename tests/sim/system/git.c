@@ -7,7 +7,6 @@
 #include "world.h"
 
 #include "base/fs/file.h"
-#include "base/os/process.h"
 #include "cli/git/git_fetch.h"
 #include "cli/git/git_sandbox.h"
 
@@ -17,43 +16,7 @@
 
 enum {
     FILE_MAX = 1 << 20,
-    POLL_MS = 50,
 };
-
-/* --- in the daemon ---------------------------------------------------------------------------- */
-
-static struct child *free_child(void)
-{
-    for (;; fiber_sleep(POLL_MS))
-        for (struct child *c = world->children; c < world->children + CHILDREN; c++)
-            if (c->state == CHILD_NONE)
-                return c;
-}
-
-/* The machines have no other program. */
-int process_communicate(const struct process *p, const struct process_io *io,
-                        const struct process_limits *limits, struct err *err)
-{
-    if (!str_equal(p->argv[0], "wherry"))
-        return err_set(err, ERR_NOTFOUND, "%s is not installed", p->argv[0]);
-    struct child *c = free_child();
-    *c = (struct child){.state = CHILD_WANTED, .machine = me->machine, .life = me->life};
-    snprintf(c->directory, sizeof(c->directory), "/tmp/child-%d", (int)(c - world->children));
-    cleanup_free char *order = str_printf("%s/order", c->directory);
-    cleanup_free char *answer = str_printf("%s/answer", c->directory);
-    check(file_remove_tree(c->directory, err) == 0 && file_mkdirs(c->directory, 0755, err) == 0);
-    check(file_write_fast(order, io->input->data, io->input->len, 0600, err) == 0);
-    for (world->children_changed = true; c->state != CHILD_ENDED; fiber_sleep(POLL_MS))
-        if (c->state == CHILD_RUNNING && atomic_load(limits->cancel)) {
-            c->state = CHILD_CANCELED;
-            world->children_changed = true;
-        }
-    file_read(answer, FILE_MAX, io->out, NULL);
-    c->state = CHILD_NONE;
-    return atomic_load(limits->cancel) ? err_set(err, ERR_CANCELED, "canceled") : c->status;
-}
-
-/* --- in its child ----------------------------------------------------------------------------- */
 
 static void read_repository(const struct git_order *order, const char *name, struct buf *out)
 {

@@ -17,22 +17,26 @@
 #define CHECKS(X)                                                                                  \
     X(ROWS_FOUND, 200, 70, "a program finds its rows")                                             \
     X(ROWS_RESTORED, 8, 100, "a restore has the rows that were saved")                             \
+    X(TREE_FOUND, 50, 100, "a program finds its directory as it has left it")                      \
     X(LOSS_REPORTED, 2, 100, "status reports a start without data")                                \
     X(ONE_WRITER, 3000, 60, "a write has no second writer")                                        \
     X(COPY_KEPT, 100, 80, "unused data is still on a disk")                                        \
     X(LAYER_KEPT, 5, 10, "files outside volumes are kept")                                         \
     X(RUNS_ONCE, 40, 70, "a job or migration runs once")                                           \
     X(SCHEDULE_ONCE, 20, 100, "a scheduled time has one run")                                      \
-    X(MIGRATION_FIRST, 30, 100, "a release starts after its migration")                            \
+    X(RESTART_ALLOWED, 20, 100, "a task is restarted no more often than its policy says")          \
+    X(MIGRATION_FIRST, 30, 90, "a release starts after its migration")                             \
     X(MIGRATION_WHOLE, 10, 70, "a migration is not stopped")                                       \
-    X(DEPENDENCY_FIRST, 0, 0, "a reboot starts dependencies first")                                \
+    X(DEPENDENCY_FIRST, 1, 100, "a reboot starts dependencies first")                              \
     X(FAILED_REVISION, 1, 5, "a new task has no failed revision")                                  \
     X(ROLLBACK_WHOLE, 12, 50, "a rollback ends at one deploy")                                     \
     X(ROLLBACK_TARGET, 40, 90, "a rollback ends at the right deploy")                              \
+    X(ROLLBACK_SPEC, 40, 100, "a rollback restores the whole definition")                          \
     X(UNASKED_STOP, 15, 50, "a stop that nobody asked for leaves a task")                          \
     X(NOT_PAUSED, 500, 100, "no task stays paused")                                                \
     X(OWN_STACK, 30, 100, "a tenant reaches only its own stack")                                   \
     X(WITHIN_QUOTA, 40, 30, "a stack stays within its quota")                                      \
+    X(QUOTA_ENFORCED, 5, 100, "a task runs in the cgroup of its quota")                            \
     X(PREVIEW_APART, 20, 100, "a preview has its own data and variables")                          \
     X(AS_PLANNED, 300, 50, "a deploy does what its plan said")                                     \
     X(DEPLOY_TRUTHFUL, 500, 100, "a deploy reports its result")                                    \
@@ -60,6 +64,7 @@ struct finding {
 struct counts {
     int64_t operations, commands, simulated_ms;
     int64_t faults, long_faults; /* the latter lasted for over a minute */
+    int64_t crash_points;        /* faults that struck at one */
     int64_t lossy_cuts;          /* power cuts that dropped what was not synced */
     int64_t judged[CHECK_KINDS], excused[CHECK_KINDS];
     int64_t permits_needed[PERMIT_KINDS];
@@ -184,8 +189,12 @@ int64_t guarantees_schema(int stack);
  * rolled back since (checks/rollback.c). */
 bool guarantees_have_updated(int stack, int role);
 
+/* Return true if this release counts as working because it had no task to run (checks/rollback.c).
+ */
+bool guarantees_have_spared(int stack, int role, int64_t release);
+
 /* The arguments of the plan that comes just before a deploy, and its result (checks/plan.c). */
-#define PLAN_ARGUMENTS "plan --adopt --format :{action}:{object}:{node}:{settings_only}"
+#define PLAN_ARGUMENTS "plan --adopt --format :{action}:{object}:{node}:{settings_only}:{detail}"
 void guarantees_on_plan(const struct step *step, const struct user_command *plan);
 
 /* Judge the start of @box, which may be of any stack (checks/tenant.c). */

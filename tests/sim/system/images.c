@@ -2,7 +2,8 @@
 /*
  * In place of the images of runtime/image. The registry has every name but world.missing_tag, and
  * only the tag "latest" moves. An image on a machine is a file with its name, which is named after
- * its digest.
+ * its digest. The files that deploys upload are in the real store, and nodes get them from each
+ * other.
  */
 #include "world.h"
 
@@ -14,9 +15,13 @@
 #include "runtime/image/image.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_newer.h"
+#include "runtime/image/image_store.h"
+#include "runtime/image/store_project_files.h"
 
 #include <errno.h>
 #include <glob.h>
+#include <sys/mman.h>
+#include <sys/param.h>
 
 enum {
     NAME_MAX_BYTES = 1024,
@@ -37,6 +42,8 @@ static int digest_for(const char *ref, char out[DIGEST_TEXT], struct err *err)
         return err->code;
     digest_of(name, strlen(name), hash);
     hash[0] ^= str_ends(name, ":latest") ? world->latest_pushes : 0;
+    /* A task may name its image by the digest alone. */
+    hash[DIGEST_BYTES - 1] = str_ends(name, WITH_VOLUME) ? 0xff : MIN(hash[DIGEST_BYTES - 1], 0xfe);
     str_fill(out, DIGEST_TEXT, "sha256:");
     hex_encode(hash, sizeof(hash), out + strlen(out));
     return 0;
@@ -56,6 +63,8 @@ int image_find(struct runtime *rt, const char *ref, struct image *ret_image, str
     if (!file_exists(path))
         return err_set(err, ERR_NOTFOUND, "no such image: %.100s", ref);
     *ret_image = (struct image){.name = str_copy(ref), .digest = str_copy(digest)};
+    if (str_ends(digest, "ff"))
+        ret_image->volumes = mem_copy((char *[]){str_copy("/cache"), NULL}, 2 * sizeof(char *));
     return 0;
 }
 
@@ -100,12 +109,54 @@ int image_resolve(struct runtime *rt, const char *ref, char ret_digest[72], stru
     return digest_for(ref, ret_digest, err);
 }
 
+static int read_blob_of(int machine, const struct runtime *rt, const char *digest, struct buf *out)
+{
+    cleanup_free char *path = image_store_blob_path(rt, digest);
+    cleanup_free char *there =
+        str_printf("/.proc/%d/root%s", (int)world->processes[machine].pid, path);
+    return file_read(there, ROWS_MAX, out, NULL);
+}
+
+static int fetch_files_from(int machine, struct runtime *rt, const char *digest, struct err *err)
+{
+    cleanup_free struct image_manifest *manifest = mem_alloc(1, sizeof(*manifest));
+    cleanup_free struct image_blob *blobs = NULL;
+    cleanup_buf struct buf data = BUF_INIT;
+    size_t blobs_n = 0;
+    const struct wire *wire = &world->machines[machine].wires[me->machine];
+    if (!wire->connected || wire->cut || read_blob_of(machine, rt, digest, &data) < 0)
+        return ERR_NOTFOUND;
+    check(image_manifest_parse(data.data, data.len, manifest, err) == 0);
+    LIST_ADD(blobs) = (struct image_blob){.size = (int64_t)data.len};
+    str_fill(blobs->digest, sizeof(blobs->digest), digest);
+    for (size_t i = 0; i <= manifest->layers_n; i++) {
+        LIST_ADD(blobs) = i < manifest->layers_n ? manifest->layers[i] : manifest->config;
+        if (read_blob_of(machine, rt, blobs[blobs_n - 1].digest, &data) < 0)
+            return ERR_NOTFOUND;
+    }
+    cleanup_close int fd = memfd_create("files", MFD_CLOEXEC);
+    check(fd_write_all(fd, data.data, data.len) == 0);
+    return image_fileset_put(rt, digest, fd, blobs, blobs_n, err);
+}
+
+static int fetch_files(struct runtime *rt, const char *digest, struct err *err)
+{
+    for (int machine = 0; machine < MACHINES; machine++) {
+        const int rv = fetch_files_from(machine, rt, digest, err);
+        if (rv != ERR_NOTFOUND)
+            return rv;
+    }
+    return err_set(err, ERR_NOTFOUND, "no node has %s", digest);
+}
+
 int image_pull_with(struct runtime *rt, const char *ref, const struct image_pull_options *options,
                     struct err *err)
 {
     char digest[DIGEST_TEXT];
     (void)options;
     fiber_sleep(world_below(PULL_MAX_MS));
+    if (str_starts(ref, FILESET_NAME "@"))
+        return fetch_files(rt, strchr(ref, '@') + 1, err);
     if (image_resolve(rt, ref, digest, err) < 0 || boundary_may_fail("pull", err) < 0)
         return err->code;
     cleanup_free char *path = path_of(rt, digest);

@@ -70,7 +70,8 @@ static unsigned service_offers(int stack, int role)
         IF(is_free && has_backup(NULL, volume), A_SAVED_VOLUME) |
         IF(volume && *str_or_empty(volume->copies.second_node), TWO_COPIES) |
         IF(is_free && world->has_reflinks && !*str_or_empty(volume->copies.state), REFLINKS) |
-        IF(volume && outage_is_on(census_machine(volume->node)), A_LOST_HOME);
+        IF(volume && outage_is_on(census_machine(volume->node)), A_LOST_HOME) |
+        IF(census_is_stopped(stack, role), STOPPED);
     if (!s || file->renamed || role == MIGRATE || role == SIDECAR)
         return of_data;
     if (role == JOB)
@@ -78,8 +79,7 @@ static unsigned service_offers(int stack, int role)
     const bool is_global = file->features & FEATURE(GLOBAL);
     const bool is_tied = file->storage == NAMED || file->storage == HOST_PATH ||
                          file->storage == PROJECT || is_global;
-    return of_data | A_SERVICE | IF(s->stopped, STOPPED) |
-           IF(guarantees_have_updated(stack, role), AN_UPDATE) |
+    return of_data | A_SERVICE | IF(guarantees_have_updated(stack, role), AN_UPDATE) |
            IF(s->healthy > 0 && !s->stopped, RUNNING) | IF(!is_tied, MOVABLE) |
            IF(!is_global && !(file->features & FEATURE(AUTOSCALES)), SCALABLE) |
            IF(str_equal(s->rollout, "updating"), A_ROLLOUT) |
@@ -109,6 +109,7 @@ static unsigned node_offers(const struct placeholders *at)
            IF(is_up && !is_its && is_allowed && is_active(at->node), ANOTHER_NODE) |
            IF(!is_active(at->node), AN_INACTIVE_NODE) | IF(node && node->leader, THE_LEADER) |
            IF(!outage_is_on(ANY), NO_OUTAGE) | IF(s && at->number > s->replicas, MORE_REPLICAS) |
+           IF(s && at->number != s->replicas, OTHER_REPLICAS) |
            IF(volume && census_machine(volume->copies.second_node) == at->node, THE_SECOND_COPY);
 }
 
@@ -142,6 +143,8 @@ static bool find_object(struct step *step, unsigned needs)
         for (int k = 0; k < NODES * NUMBERS; k++) {
             at.node = (first.node + k / NUMBERS) % NODES;
             at.number = (first.number + NUMBERS - k % NUMBERS) % NUMBERS;
+            if (needs & OTHER_REPLICAS && at.number == 0 && first.number != 0)
+                continue; /* or else every database would be scaled to nothing */
             if ((needs & ~(offered | node_offers(&at))) == 0 && suits(step->action, &at)) {
                 step->about = at;
                 return true;

@@ -29,6 +29,7 @@
 #include "runtime/volume/volume.h"
 
 #include <errno.h>
+#include <ifaddrs.h>
 #include <sys/eventfd.h>
 #include <sys/mount.h>
 #include <unistd.h>
@@ -123,12 +124,24 @@ int network_apply_each(struct network_memory *memory, const struct network_state
     const int rv = boundary_may_fail("configure the network", err);
     for (size_t i = 0; i < state->endpoints_n; i++)
         ret_connected[i] = rv == 0 && file_exists(state->endpoints[i].netns);
-    size_t backends = 0;
-    for (size_t i = 0; i < state->publishes_n; i++)
-        backends += state->publishes[i].backends_n;
-    if (rv == 0)
-        world->machines[me->machine].backends = backends;
-    return rv;
+    if (rv < 0)
+        return rv;
+    struct machine *m = &world->machines[me->machine];
+    m->backends = m->served_ports = 0;
+    for (size_t i = 0; i < state->publishes_n; i++) {
+        const struct network_publish *p = &state->publishes[i];
+        m->backends += p->backends_n;
+        if (p->backends_n > 0 && p->port >= FIRST_PORT && p->port < FIRST_PORT + 64)
+            m->served_ports |= UINT64_C(1) << (p->port - FIRST_PORT);
+    }
+    return 0;
+}
+
+/* The machines share a network namespace without addresses, and asking it is slow. */
+int getifaddrs(struct ifaddrs **ret)
+{
+    *ret = NULL;
+    return 0;
 }
 
 int network_netns_create(const char *path, struct err *err)

@@ -17,8 +17,10 @@
 #include <linux/magic.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
+#include <sqlite3.h>
 #include <stdarg.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
@@ -95,6 +97,8 @@ static int is_seeded(void)
 void libc_prepare(void)
 {
     unsigned char hash[DIGEST_BYTES];
+    /* Threads never run at once here. */
+    sqlite3_config(SQLITE_CONFIG_SINGLETHREAD);
     digest_of("", 0, hash);
     EVP_PKEY *key = EVP_EC_gen("P-256");
     BIO *pem = BIO_new(BIO_s_mem());
@@ -255,6 +259,13 @@ void log_request(enum log_level level, const char *area, const char *request, co
 
 void log_never_block(void)
 {
+}
+
+/* An idle daemon gives its code back to the kernel, which would only slow the runs down. */
+int madvise(void *memory, size_t bytes, int advice)
+{
+    (void)memory, (void)bytes, (void)advice;
+    return 0;
 }
 
 int again_run(struct err *err)

@@ -204,6 +204,8 @@ void machine_cut_power(int machine)
     if (!world->machines[machine].powered)
         return;
     world->machines[machine].powered = false;
+    world->machines[machine].served_ports = 0;
+    memset(world->machines[machine].cgroups, 0, sizeof(world->machines[machine].cgroups));
     processes_on_power_cut(machine);
     replay("cut_power %d", machine + 1);
     programs_on_power_cut(machine);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outage.h"
 
+#include "census.h"
 #include "guarantees.h"
 #include "releases.h"
 
@@ -9,6 +10,7 @@ enum {
     DOWN_MS = 1000,
     FAILOVER_MS = 7000, /* "failover: 10s" in stacks.c */
     LEASE_MS = 3000,
+    TAKEOVER_MS = 25000, /* by a second copy, while the first is still connected */
     JOB_MS = 50000,
     SHUTDOWN_MS = 280000,
     RETURN_MS = 5000,
@@ -54,6 +56,10 @@ static int64_t patience_of(const struct outage *o, int stack, int role)
     if (s->storage && s->storage != ANONYMOUS && s->storage != SHARED && !was_stateless &&
         !has_second_copy(stack, role))
         return NEVER;
+    const struct volume_info *volume = census_volume(stack, role);
+    if (volume && *str_or_empty(volume->copies.state) && !was_stateless && s->storage == NAMED &&
+        o->step->action->effects & DAEMON_ONLY)
+        return TAKEOVER_MS;
     if (s->storage == ANONYMOUS && o->step->action->effects & ORDERLY)
         return service_file_has(s, "failover:") ? FAILOVER_MS : SHUTDOWN_MS;
     return releases_all_have(stack, role, "failover:") ? FAILOVER_MS : DOWN_MS;
@@ -113,9 +119,11 @@ void outage_begin(const struct step *step)
     const bool overlaps = outage_is_on(ANY);
     if (!(effects & OUTAGE))
         return;
-    for (int i = 0; i < (effects & TWO_NODES ? 2 : 1); i++)
+    /* No lease outlasts a boot. */
+    const int64_t lasts_ms = step->lasts_ms + (effects & ALL_NODES ? LEASE_MS : 0);
+    for (int i = 0; i < (effects & ALL_NODES ? NODES : effects & TWO_NODES ? 2 : 1); i++)
         outages[outages_n++] = (struct outage){step, (step->about.node + i) % NODES,
-                                               step->action->end ? step->lasts_ms : NEVER, NEVER};
+                                               step->action->end ? lasts_ms : NEVER, NEVER};
     if (overlaps)
         outage_give_up(ANY);
     outage_renew_permits();

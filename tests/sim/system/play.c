@@ -5,6 +5,7 @@
 #include "guarantees.h"
 #include "intent.h"
 #include "outage.h"
+#include "themes.h"
 
 #include <inttypes.h>
 #include <signal.h>
@@ -20,6 +21,7 @@ enum {
     SETTLE_MAX_MS = 400000,
     STOP_MS = 20000,
     LONG_MS = 60000,
+    CRASH_POINT_MAX_MS = 15000,
     ROUNDS = 2, /* of wrong calls; sanitizers see more, so real daemons get more */
     REPLAYED_ROUNDS = 12,
 };
@@ -27,7 +29,7 @@ enum {
 const struct action settling = {.group = INSPECTING, .text = "", .begin = settle};
 
 static FILE *script;
-static bool is_story;
+static bool is_story, is_remote;
 static char *tenant_token, *admin_token;
 
 /* The faults that go on. */
@@ -252,12 +254,27 @@ static void push_file(const struct step *s, const struct buf *text)
     const char *stack = stack_names[s->about.stack];
     const bool has_branch = s->file.release % 4 != 0;
     cleanup_free char *files =
-        str_printf("%s--- .env\nFOR=production\n--- .env.preview\nFOR=preview\n", text->data);
+        str_printf("%s--- .env\nFOR=production\n--- .env.preview\nFOR=preview\n"
+                   "--- own.env\nOWNER=production\n--- own.env.preview\nOWNER=preview\n",
+                   text->data);
     cleanup_free char *commit = git_push(stack, NULL, files);
     guarantees_on_push(&s->file, commit);
     free(git_push(stack, "try/it", has_branch ? files : NULL));
     tell("n%d$ git commit -a -m 'Release %d' && git push origin main %s:try/it", s->machine + 1,
          s->file.release, has_branch ? "main" : "");
+}
+
+/* Each release of a service changes a file in its directory, which its program also edits. */
+static void write_notes(const struct stack_file *file, const char *project)
+{
+    for (int role = 0; role < SERVICES; role++) {
+        const struct service_file *s = &file->services[role];
+        cleanup_free char *directory = str_printf("%s/%s", project, service_names[role]);
+        cleanup_buf struct buf text = BUF_INIT;
+        buf_printf(&text, "release %d\n", s->release);
+        if (s->present && s->storage == PROJECT)
+            put_file(directory, NOTES, &text);
+    }
 }
 
 /* Returns its directory, which the caller frees. */
@@ -270,6 +287,8 @@ static char *write_file(const struct step *s)
     put_file(outside, "compose.yaml", &text);
     tell("n%d$ cat >compose.yaml <<END\n%sEND", s->machine + 1, text.data);
     replay("write_file %d %s <<'END'\n%sEND", s->machine + 1, directory, text.data);
+    if (is_remote)
+        write_notes(&s->file, outside);
     if (s->action->group == GIT)
         push_file(s, &text);
     return directory;
@@ -284,8 +303,9 @@ static struct user_command *start(const struct step *s, const char *directory, c
         const int len = (int)strcspn(text, " ");
         buf_printf(&arguments, "%.*s %s", len, text, is_tenant ? tenant_token : admin_token);
         text += len;
-    } else if (is_tenant) {
-        buf_printf(&arguments, "-H 10.0.0.%d --token %s ", s->machine + 1, tenant_token);
+    } else if (is_tenant || (is_remote && s->action->effects & WITH_FILE)) {
+        buf_printf(&arguments, "-H 10.0.0.%d --token %s ", s->machine + 1,
+                   is_tenant ? tenant_token : admin_token);
     }
     placeholders_fill(text, &s->about, &arguments);
     struct user_command *c = user_command_start(s->machine, directory, arguments.data);
@@ -299,7 +319,9 @@ static void run_command(const struct step *s)
     if (s->plans) {
         struct user_command *plan =
             start(s, directory,
-                  strstr(s->action->text, "--prune") ? PLAN_ARGUMENTS " --prune" : PLAN_ARGUMENTS);
+                  s->file.is_partial                   ? PLAN_ARGUMENTS " --service <name>"
+                  : strstr(s->action->text, "--prune") ? PLAN_ARGUMENTS " --prune"
+                                                       : PLAN_ARGUMENTS);
         run_until(NEVER, plan);
         guarantees_on_plan(s, plan);
         user_command_free(plan);
@@ -335,15 +357,31 @@ static void begin_fault(const struct step *s)
         permit_end(s, world->now_ms);
 }
 
+/* Returns false if all commands have ended before the daemons have reached @n crash points. */
+static bool await_crash_point(int n)
+{
+    const int64_t end_ms = world->now_ms + CRASH_POINT_MAX_MS;
+    world->crash_points_left = n;
+    while (world->crash_points_left > 0 && commands_are_running() && world->now_ms < end_ms)
+        pass_time(CRASH_POINT_MS);
+    const bool is_reached = world->crash_points_left == 0;
+    world->crash_points_left = 0;
+    outcome->counts.crash_points += is_reached;
+    return is_reached;
+}
+
 void play_step(const struct step *drawn)
 {
     static struct step played[2 * STEPS_MAX];
     struct step *s = &played[outcome->counts.operations];
     *s = *drawn;
-    if (s->action->group != INSPECTING)
+    const bool is_at_point = s->crash_point && await_crash_point(s->crash_point);
+    s->is_blind |= is_at_point;
+    if (s->action->group != INSPECTING && !is_at_point)
         guarantees_look(false);
     if (!intent_choose(s) || (!s->action->begin && !world->machines[s->machine].powered))
         return;
+    s->about.node = is_at_point ? world->crash_machine : s->about.node;
     outcome->counts.operations++;
     if (s->action->group != DISASTERS)
         guarantees_on_step(s);
@@ -361,6 +399,8 @@ void play(const struct story *story, FILE *to, bool verbose)
     world_create(story->seed);
     world->verbose = verbose;
     is_story = true;
+    is_remote = story->is_remote;
+    programs_have_trees = story->has_trees;
     machines_create(NODES);
     if (story->has_host_paths)
         create_host_paths();
@@ -369,6 +409,7 @@ void play(const struct story *story, FILE *to, bool verbose)
     for (int machine = 0; machine < NODES; machine++)
         world->machines[machine].sync_ms = story->sync_ms;
     script = to;
+    tell("# the theme is %s", theme_of(story->seed)->name);
     for (size_t i = 0; i < story->n; i++)
         play_step(&story->steps[i]);
     settle(NULL);

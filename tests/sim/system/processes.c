@@ -20,6 +20,7 @@ enum {
     OUTPUT_MAX = 1 << 20,
     ARGUMENTS_MAX = 24,
     ID_MIN = 32,
+    GIVEN_FILES_MAX = 6,
     COMMAND_MAX_MS = 600000,
 };
 
@@ -58,6 +59,22 @@ static void on_exit_called(int status, void *arg)
     process_exit(status);
 }
 
+static bool is_child_directory(const char *directory)
+{
+    return str_starts(directory, "/tmp/child-");
+}
+
+/* Those that a daemon has put into the directory of its child (spawn.c). */
+static void open_given_files(void)
+{
+    for (int wanted = 0; wanted < GIVEN_FILES_MAX; wanted++) {
+        cleanup_free char *name = str_printf("fd%d", wanted);
+        const int fd = open(name, O_RDWR | O_APPEND);
+        if (fd >= 0 && fd != wanted)
+            check(dup2(fd, wanted) == wanted && close(fd) == 0);
+    }
+}
+
 static _Noreturn void be_process(struct sim_process *p, const char *directory, const char *output,
                                  const char *arguments)
 {
@@ -73,10 +90,8 @@ static _Noreturn void be_process(struct sim_process *p, const char *directory, c
     check(chroot(root) == 0 && chdir(directory) == 0);
     clearenv();
     setenv("HOME", "/root", 1);
-    if (file_exists("order")) { /* a daemon's child */
-        dup2(open("order", O_RDONLY), STDIN_FILENO);
-        dup2(open("answer", O_WRONLY | O_CREAT, 0600), STDOUT_FILENO);
-    }
+    if (is_child_directory(directory))
+        open_given_files();
     for (char *rest = str_copy(arguments); rest && *rest; n++) {
         const bool quoted = *rest == '\'';
         check(n <= ARGUMENTS_MAX);
@@ -154,6 +169,11 @@ static void on_daemon_ended(int machine, int status)
 {
     world->machines[machine].takes_calls = world->machines[machine].takes_remote_calls = false;
     world->children_changed = true;
+    for (struct box *b = world->boxes; b < world->boxes + world->boxes_n; b++)
+        if (b->machine == machine && b->guard) {
+            b->guard = 0;
+            b->paused = false;
+        }
     wires_on_down(machine, !world->machines[machine].powered);
     for (int i = MACHINES; i < PROCESSES; i++)
         world->processes[i].poked = true;
@@ -312,7 +332,7 @@ struct user_command *user_command_start(int machine, const char *directory, cons
     while (c->in_use)
         check(++c < typed + ARRAY_SIZE(typed));
     *c = (struct user_command){.process = free_place(), .dies_ms = NEVER, .in_use = true};
-    c->is_child = str_equal(arguments, CHILD_ARGUMENTS) || str_starts(arguments, "census");
+    c->is_child = is_child_directory(directory) || str_starts(arguments, "census");
     describe(c, machine, arguments);
     cleanup_free char *output = output_path(c->process);
     command_of[c->process - world->processes] = c;

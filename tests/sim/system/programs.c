@@ -10,6 +10,7 @@
 #include "runtime/container/container.h"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <signal.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -18,10 +19,12 @@
 enum {
     WRITE_MS = 2000,
     CRASH_MS = 200,
+    TREE_NAME_BYTES = 24,
     HOARD_BYTES = 2 << 20,
     HOARD_MS = 24000, /* for so long it adds as much at each write */
 };
 
+bool programs_have_trees;
 void (*programs_on_start)(struct box *box);
 void (*programs_on_change)(void);
 
@@ -64,6 +67,13 @@ void program_write_text(const struct box *box, const char *path, const char *tex
     check(file_write_fast(file, text, strlen(text), 0644, NULL) == 0);
 }
 
+static void set_time(const struct box *b, int fd)
+{
+    const int64_t wall_ms = EPOCH_MS + world->now_ms + world->machines[b->machine].skew_ms;
+    const struct timespec written = {wall_ms / 1000, wall_ms % 1000 * 1000000};
+    check(futimens(fd, (struct timespec[]){written, written}) == 0);
+}
+
 static void hoard(struct box *b)
 {
     static char zeros[HOARD_BYTES];
@@ -75,6 +85,44 @@ static void hoard(struct box *b)
     /* A node measures its disks only when free space and CPU time have changed. */
     world->machines[b->machine].hoarded_bytes += sizeof(zeros);
     b->cpu_ms++;
+}
+
+/* The tree has a file "last", whose size never changes, and one that is named as "last" says. */
+static void write_tree(const struct box *b, const char *row)
+{
+    char name[TREE_NAME_BYTES] = {0}, former[TREE_NAME_BYTES] = {0};
+    snprintf(name, sizeof(name), "%08ld", strtol(strrchr(row, ' '), NULL, 10));
+    mkdirat(b->mount.fd, "tree", 0755);
+    cleanup_close int tree = openat(b->mount.fd, "tree", O_PATH | O_DIRECTORY | O_CLOEXEC);
+    cleanup_close int last = openat(tree, "last", O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+    if (pread(last, former, sizeof(former) - 1, 0) <= 0 || renameat(tree, former, tree, name) < 0)
+        close(openat(tree, name, O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
+    check(pwrite(last, name, strlen(name), 0) > 0);
+    set_time(b, last);
+}
+
+/* Returns the number of the row with which the tree was written, or -1 if it is not whole. */
+static int64_t read_tree(const struct box *b)
+{
+    cleanup_free char *pattern = str_printf("/proc/self/fd/%d/tree/*", b->mount.fd);
+    cleanup_buf struct buf last = BUF_INIT;
+    glob_t files = {0};
+    glob(pattern, 0, NULL, &files);
+    const bool is_whole = files.gl_pathc == 2 &&
+                          file_read(files.gl_pathv[1], ROWS_MAX, &last, NULL) == 0 &&
+                          last.len > 0 && str_ends(files.gl_pathv[0], last.data);
+    globfree(&files);
+    return is_whole ? strtoll(last.data, NULL, 10) : -1;
+}
+
+bool program_edit_notes(const struct box *b, const char *line)
+{
+    cleanup_close int fd = openat(b->mount.fd, NOTES, O_WRONLY | O_APPEND | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    check(write(fd, line, strlen(line)) > 0);
+    set_time(b, fd);
+    return true;
 }
 
 static void read_own_rows(const struct box *b, bool at_start)
@@ -126,6 +174,8 @@ static void begin(struct box *b)
     cleanup_free char *path = machine_path(b->machine, b->mount.source);
     b->mount.fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
     read_own_rows(b, true);
+    if (programs_have_trees && !mirror_below(b))
+        data_on_read_tree(b, read_tree(b));
 }
 
 static void write_row(const struct box *b)
@@ -143,9 +193,9 @@ static void write_row(const struct box *b)
     const char *row = data_next_row(b);
     check(write(fd, row, strlen(row)) > 0);
     sizes[b - world->boxes] += (off_t)strlen(row);
-    const int64_t wall_ms = EPOCH_MS + world->now_ms + world->machines[b->machine].skew_ms;
-    const struct timespec written = {wall_ms / 1000, wall_ms % 1000 * 1000000};
-    check(futimens(fd, (struct timespec[]){written, written}) == 0);
+    set_time(b, fd);
+    if (programs_have_trees && !copy) /* the model of DRBD sends only the rows */
+        write_tree(b, row);
     data_on_write(b, copy && mirror_send(copy));
 }
 

@@ -38,8 +38,8 @@ static void drop_service(struct shrinking *s, int role)
         differs |= services[role].present;
         services[role].present = false;
         services[SIDECAR].present &= role != APP;
-        if (services[APP].needs == role)
-            services[APP].needs = -1;
+        for (struct service_file *other = services; other < services + SERVICES; other++)
+            other->needs = other->needs == role ? -1 : other->needs;
     }
     try_smaller(s, differs);
 }

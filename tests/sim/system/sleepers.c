@@ -11,6 +11,7 @@
 #include "runtime/container/lifecycle/live_checkpoint.h"
 #include "runtime/net/detect_incoming_requests.h"
 #include "runtime/net/hold_packets_while_stopped.h"
+#include "runtime/volume/thaw_if_daemon_dies.h"
 
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -20,12 +21,36 @@
 
 /* --- freezing --------------------------------------------------------------------------------- */
 
+int thaw_guard_start(const struct runtime *rt, const char *ids, const char *note,
+                     struct thaw_guard *ret, struct err *err)
+{
+    static pid_t guards;
+    cleanup_free char *list = str_copy(ids);
+    (void)rt, (void)note, (void)err;
+    *ret = (struct thaw_guard){.pid = ++guards};
+    for (char *rest = list; rest && *rest;) {
+        struct box *b = box_running(strsep(&rest, "\n"), NULL);
+        if (b)
+            b->guard = guards;
+    }
+    return 0;
+}
+
+void thaw_guard_stop(struct thaw_guard *guard)
+{
+    for (struct box *b = world->boxes; b < world->boxes + world->boxes_n; b++)
+        if (b->machine == me->machine && b->guard == guard->pid)
+            b->guard = 0;
+    *guard = (struct thaw_guard){0};
+}
+
 static int set_paused(const char *id, bool paused, struct err *err)
 {
     struct box *b = box_running(id, err);
     if (!b)
         return ERR_NOTFOUND;
     b->paused = paused;
+    b->paused_ms = world->now_ms;
     b->asleep = false;
     return 0;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "stacks.h"
 
+#include "world.h"
+
 const char *const stack_names[STACKS] = {"shop", "wiki", "tenant"};
 const char *const service_names[SERVICES] = {"db",   "migrate", "app",    "worker",
                                              "heir", "job",     "sidecar"};
@@ -86,11 +88,13 @@ static const struct feature_row {
     {30, 0, SERVICE, "pre_start: [{command: [prepare]}]", NULL},
     {25, 0, SERVICE, "post_start: [{command: [hook]}]", NULL},
     {25, 0, SERVICE, "pre_stop: [{command: [hook]}]", NULL},
+    {15, STATELESS, SERVICE, "working_dir: /cache", NULL}, /* which is a VOLUME of its image */
     {10, ADMIN, SERVICE, "devices: [/dev/null:/dev/stick]", NULL},
     {35, 0, SERVICE, "configs: [settings]", "configs: {settings: {content: release <n>}}"},
-    {35, 0, SERVICE, "secrets: [password]", "secrets: {password: {x-wherry: {generate: 16}}}"},
+    {35, 0, SERVICE, "secrets: [password]",
+     "secrets: {password: {name: <stack>_password, x-wherry: {generate: 16}}}"},
     {35, 0, SERVICE, "networks: [default, back]",
-     "networks: {back: {enable_ipv6: true, internal: true}}"},
+     "networks: {back: {name: <stack>_back, enable_ipv6: true, internal: true}}"},
     {90, JOBS, WHERRY, "schedule: \"@every 30s\"", NULL},
     {30, JOBS, WHERRY, "concurrency: replace", NULL},
     {30, JOBS, WHERRY, "deadline: 10s", NULL},
@@ -162,7 +166,7 @@ int feature_percent(const struct stack_file *file, int role, int feature)
 
 int stack_port(int stack, int service)
 {
-    return 8000 + 10 * stack + service;
+    return FIRST_PORT + 10 * stack + service;
 }
 
 const char *role_title(int stack, int role)
@@ -208,7 +212,7 @@ static void fill_one(const char *at, const struct placeholders *v, struct buf *o
     else if (str_starts(at, "<data>"))
         buf_puts(out, service_names[data_role(v->service)]);
     else if (str_starts(at, "<tasks>"))
-        buf_printf(out, "%d", 2 + v->number);
+        buf_printf(out, "%d", 3 + v->number);
     else if (str_starts(at, "<mib>"))
         buf_printf(out, "%d", 512 << v->number);
     else if (str_starts(at, "<port>"))
@@ -282,7 +286,7 @@ static void add_environment(struct draft *d, const struct service_file *s, int r
                defects[s->defect], s->features & FEATURE(DEAF) ? "-deaf" : "",
                s->renamed ? "-renamed" : "");
     add(d, SERVICE, text.data);
-    add(d, SERVICE, "env_file: [{path: .env, required: false}]");
+    add(d, SERVICE, "env_file: [{path: .env, required: false}, {path: own.env, required: false}]");
 }
 
 static void add_storage(struct draft *d, enum storage_kind kind)
@@ -323,7 +327,9 @@ static void write_service(const struct stack_file *file, int role, struct buf *o
 {
     const struct service_file *s = &file->services[role];
     struct draft d = {.values = {.stack = file->stack, .service = role, .number = s->release}};
-    add(&d, SERVICE, "image: example/<name>:<n>");
+    add(&d, SERVICE,
+        service_file_has(s, "working_dir:") ? "image: example/<name>:<n>" WITH_VOLUME
+                                            : "image: example/<name>:<n>");
     add_environment(&d, s, role);
     add_storage(&d, s->storage);
     add_role(&d, s, role);
@@ -383,8 +389,8 @@ void stack_write(const struct stack_file *file, struct buf *out)
     write_volumes(file, out);
     for (int i = 0; i < features_n; i++)
         if (used & FEATURE(i) && features[i].top) {
-            placeholders_fill(features[i].top, &(struct placeholders){.number = file->release},
-                              out);
+            const struct placeholders values = {.stack = file->stack, .number = file->release};
+            placeholders_fill(features[i].top, &values, out);
             buf_putc(out, '\n');
         }
 }

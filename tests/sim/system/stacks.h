@@ -78,8 +78,10 @@ struct service_file {
 struct stack_file {
     int stack;
     int release;
-    bool is_pushed; /* git deploys it, with variables of its own */
-    int guess;      /* if not 0, the file has nothing but a try at what the tenant must not get */
+    bool is_pushed;  /* git deploys it, with variables of its own */
+    bool is_partial; /* only the service @selected is deployed, with those that it needs */
+    int selected;
+    int guess; /* if not 0, the file has nothing but a try at what the tenant must not get */
     struct service_file services[SERVICES];
 };
 

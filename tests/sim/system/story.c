@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Each seed leaves out most kinds of steps, features and storage. A run with few kinds repeats them
- * often, and so reaches states that a run with all of them would not. Many seeds also have
- * a theme: a step that needs a rare object. Their first stack is written to offer one.
+ * often, and so reaches states that a run with all of them would not. Most of those that it keeps
+ * are its theme's.
  */
 #include "story.h"
 
+#include "themes.h"
 #include "world.h"
 
 #include <sys/param.h>
 
 enum {
-    STEPS = 60,
+    STEPS = 45,
     ACTIONS_MAX = 48, /* of a group */
+    THEME_PERCENT = 85,
 };
 
 struct author {
@@ -22,11 +24,10 @@ struct author {
     int actions_n[GROUPS];
     int stack;                  /* of the last step */
     const struct action *later; /* that is to come soon, or NULL */
-    const struct action *theme; /* or NULL */
-    bool is_at_theme;           /* the next steps are about the database of the first stack */
+    const struct theme *theme;
     bool has_heir[STACKS];
     bool uses_storage[STORAGE_KINDS];
-    uint64_t uses_features;
+    uint64_t uses_features, theme_features;
     int defect_percent, dying_percent, hasty_percent, copies_percent, heir_percent;
     struct stack_file files[STACKS]; /* the latest; release 0: none yet */
     int stacks_n;
@@ -42,6 +43,17 @@ static bool chance(struct author *a, int percent)
     return below(a, 100) < percent;
 }
 
+#define ONE_OF(a, array) ((array)[below(a, ARRAY_SIZE(array))])
+
+/* The same for an array that ends at its first zero, and is not empty. */
+#define ONE_LISTED(a, array)                                                                       \
+    ({                                                                                             \
+        int n_ = 1;                                                                                \
+        while (n_ < (int)ARRAY_SIZE(array) && (array)[n_])                                         \
+            n_++;                                                                                  \
+        (array)[below(a, n_)];                                                                     \
+    })
+
 /* --- files ------------------------------------------------------------------------------------ */
 
 static enum storage_kind draw_storage(struct author *a, int stack)
@@ -49,6 +61,8 @@ static enum storage_kind draw_storage(struct author *a, int stack)
     enum storage_kind kind;
     if (stack == TENANT) /* it may not reach the host or the file server */
         return NAMED;
+    if (a->theme->storage[0])
+        return ONE_LISTED(a, a->theme->storage);
     do
         kind = (enum storage_kind)below(a, STORAGE_KINDS);
     while (!a->uses_storage[kind]);
@@ -57,22 +71,11 @@ static enum storage_kind draw_storage(struct author *a, int stack)
 
 static void draw_feature(struct author *a, struct stack_file *file, int role, int feature)
 {
-    if (a->uses_features & FEATURE(feature) && chance(a, feature_percent(file, role, feature)))
+    const int percent = feature_percent(file, role, feature);
+    if (a->theme_features & FEATURE(feature)
+            ? percent > 0 && chance(a, 65)
+            : a->uses_features & FEATURE(feature) && chance(a, percent))
         file->services[role].features |= FEATURE(feature);
-}
-
-static void fit_to_theme(const struct action *theme, struct service_file *db)
-{
-    db->present = true;
-    db->storage = theme->storage ?: db->storage;
-    db->copies = 0;
-    if (theme->needs & (THE_SECOND_COPY | TWO_COPIES)) {
-        db->storage = NAMED;
-        db->copies = 2;
-    }
-    for (int i = 0; i < features_n && theme->feature; i++)
-        if (service_file_has(&(struct service_file){.features = FEATURE(i)}, theme->feature))
-            db->features = FEATURE(i);
 }
 
 static void draw_service(struct author *a, struct stack_file *file, int role)
@@ -84,19 +87,18 @@ static void draw_service(struct author *a, struct stack_file *file, int role)
     struct service_file *s = &file->services[role];
     *s = (struct service_file){.present = chance(a, present_percent[role]), .needs = -1};
     s->starts_ms = starts_ms[below(a, ARRAY_SIZE(starts_ms))];
-    if (role == JOB && (a->actions_n[JOBS] > 0 || (a->theme && a->theme->needs & A_JOB)))
-        s->present = true;
-    if (role == JOB && chance(a, 60))
-        s->starts_ms = 12000;
+    s->present |= a->theme->roles & 1U << role || (role == JOB && a->actions_n[JOBS] > 0);
+    if ((role == JOB || role == MIGRATE) && chance(a, role == JOB ? 70 : 50))
+        s->starts_ms = role == JOB ? 12000 : 8000;
     s->release = file->release;
     s->names_volume = chance(a, 60);
-    s->storage = chance(a, storage_percent[role]) ? draw_storage(a, file->stack) : NO_STORAGE;
+    const bool needs_storage = role == WORKER && a->theme->roles & 1U << WORKER && chance(a, 70);
+    s->storage = needs_storage || chance(a, storage_percent[role]) ? draw_storage(a, file->stack)
+                                                                   : NO_STORAGE;
     s->copies = s->storage == NAMED && chance(a, a->copies_percent) ? 2 : 0;
-    if (a->theme && role == DB && file->stack == 0)
-        fit_to_theme(a->theme, s);
     s->replicas = 1;
     if (role != MIGRATE && role != SIDECAR && (!s->storage || storage_is_per_slot(s->storage)))
-        s->replicas += chance(a, 30);
+        s->replicas += chance(a, MAX(30, a->theme->defect_percent));
     for (int feature = 0; feature < features_n; feature++)
         draw_feature(a, file, role, feature);
 }
@@ -106,16 +108,27 @@ static void draw_first_file(struct author *a, struct stack_file *file)
     const struct service_file *db = &file->services[DB];
     for (int role = 0; role < SERVICES; role++)
         draw_service(a, file, role);
-    if (file->services[MIGRATE].present)
-        file->services[APP].needs = MIGRATE;
-    else if (db->present && db->features & FEATURE(HEALTH_CHECK))
-        file->services[APP].needs = DB;
+    const int database = db->present && db->features & FEATURE(HEALTH_CHECK) ? DB : -1;
+    file->services[APP].needs = file->services[MIGRATE].present ? MIGRATE : database;
+    file->services[MIGRATE].needs = chance(a, 70) ? database : -1;
+}
+
+/* Returns a feature that may come or go in a later release. */
+static int draw_changing_feature(struct author *a)
+{
+    const uint64_t wanted = chance(a, 50) ? a->theme_features >> (GLOBAL + 1) : 0;
+    int feature;
+    do
+        feature = below(a, features_n - GLOBAL - 1);
+    while (wanted && !(wanted & FEATURE(feature)));
+    return GLOBAL + 1 + feature;
 }
 
 /* Most features come and go, and so does the worker. */
 static void draw_changes(struct author *a, struct stack_file *file)
 {
-    const int role = below(a, SERVICES), feature = GLOBAL + 1 + below(a, features_n - GLOBAL - 1);
+    static const int roles[] = {DB, DB, APP, APP, APP, WORKER, JOB};
+    const int role = ONE_OF(a, roles), feature = draw_changing_feature(a);
     struct service_file *s = &file->services[role], *worker = &file->services[WORKER];
     const enum storage_kind storage = file->services[DB].storage;
     draw_feature(a, file, role, PUBLISHES);
@@ -124,7 +137,7 @@ static void draw_changes(struct author *a, struct stack_file *file)
     else
         draw_feature(a, file, role, feature);
     s->release = file->release;
-    if (chance(a, 35)) {
+    if (chance(a, MAX(35, a->heir_percent))) {
         worker->release = file->release;
         worker->present ^= chance(a, 40);
         /* The volumes of a slot go by the name of their service. Without storage, both names could
@@ -157,6 +170,8 @@ static void draw_defect(struct author *a, struct stack_file *file)
     struct service_file *victim = &file->services[chance(a, 50) ? APP : below(a, SIDECAR)];
     if (file->services[JOB].present && chance(a, 25))
         victim = &file->services[JOB];
+    if (a->theme->roles & (1U << JOB | 1U << MIGRATE) && chance(a, 40))
+        victim = &file->services[a->theme->roles & 1U << JOB ? JOB : MIGRATE];
     for (struct service_file *s = file->services; s < file->services + SERVICES; s++)
         s->defect = s->release == file->release ? WORKS : s->defect;
     if (victim->release == file->release &&
@@ -219,15 +234,20 @@ bool step_concerns(const struct step *step, int stack, int role)
                                               : role == step->about.service);
 }
 
-#define ONE_OF(a, array) ((array)[below(a, ARRAY_SIZE(array))])
-
 /* Most faults strike where they matter, and one at a time. */
 static void draw_fault(struct author *a, struct step *step)
 {
-    static const int lasts_ms[] = {300,   300,   2000,  6000,  6000,  6000, 15000,
-                                   15000, 25000, 25000, 45000, 80000, 80000};
+    static const int lasts_ms[] = {300, 300, 2000, 2000, 6000, 6000, 6000, 12000, 12000, 23000};
+    static const int long_ms[] = {35000, 35000, 70000, 70000, 70000, 70000, FAULT_MAX_MS};
     static const unsigned victims[] = {0, ITS_NODE, ITS_NODE, ITS_NODE, THE_LEADER};
-    step->lasts_ms = chance(a, 4) ? FAULT_MAX_MS : ONE_OF(a, lasts_ms);
+    step->lasts_ms =
+        chance(a, a->theme->long_percent ?: 5) ? ONE_OF(a, long_ms) : ONE_OF(a, lasts_ms);
+    if (step->action->storage && step->action->effects & OUTAGE && chance(a, 50))
+        step->lasts_ms = 23000; /* longer than a lease or a request */
+    if (step->action->needs & A_JOB && chance(a, 50))
+        step->lasts_ms = 70000;
+    if (a->theme->is_calm && step->action->effects & OUTAGE)
+        step->lasts_ms = lasts_ms[below(a, 4)];
     step->endures = chance(a, 70);
     if (step->action->group == FAULTS && strstr(step->action->text, "<node>") &&
         !step->action->needs)
@@ -245,21 +265,33 @@ static struct step *add_step(struct author *a, const struct action *action)
     if (action->effects & WITH_FILE)
         step->file = draw_next_file(a, a->stack);
     step->file.is_pushed = action->group == GIT;
-    step->about.service = action->needs & A_JOB ? JOB : a->is_at_theme ? DB : ONE_OF(a, roles);
+    step->about.service = action->needs & A_JOB ? JOB : ONE_OF(a, roles);
+    const int once = step->file.services[MIGRATE].present ? MIGRATE : JOB;
+    if (step->file.services[once].present && chance(a, 40))
+        step->about.service = once;
     for (int role = 0; role < SERVICES; role++)
         if (step->file.services[role].present && step->file.services[role].defect != WORKS)
             step->about.service = role;
+    step->file.is_partial = action->effects & WITH_FILE && step_names_service(step);
+    if (step->file.is_partial && step->file.services[HEIR].present && chance(a, 50))
+        step->about.service = HEIR;
+    if (step->file.is_partial &&
+        (step->about.service == MIGRATE || step->file.services[step->about.service].renamed))
+        step->about.service = APP;
+    step->file.selected = step->about.service;
     step->about.node = below(a, NODES);
     step->about.number = below(a, REPLICAS_MAX + 1) ?: below(a, REPLICAS_MAX + 1);
-    step->is_blind = chance(a, 10);
-    step->follows = chance(a, 40) && !a->is_at_theme;
+    step->is_blind = chance(a, 10) && !(action->effects & WITH_FILE);
+    step->follows = chance(a, 40);
     draw_fault(a, step);
     step->pause_ms = ONE_OF(a, pauses_ms);
     step->waits = !chance(a, a->hasty_percent);
+    if (action->effects & (DEPLOYS | ROLLS_BACK) && step->waits && chance(a, 65))
+        step->pause_ms = 6000; /* until the rollout is done */
     step->dies_ms = chance(a, a->dying_percent) ? ONE_OF(a, dies_ms) : 0;
     step->dies_ms =
         action->effects & ROLLS_BACK && chance(a, 5) ? 20 + below(a, 30) : step->dies_ms;
-    step->plans = action->group == DEPLOYING && action->effects & WITH_FILE && chance(a, 80);
+    step->plans = str_starts(action->text, "deploy --") && chance(a, a->theme->is_calm ? 100 : 60);
     step->trespasses = a->stack != TENANT && !action->begin && !(action->effects & WITH_FILE) &&
                        names_stack(step) && chance(a, 4);
     return step;
@@ -273,7 +305,7 @@ static const struct action *draw_from(struct author *a, enum group group)
 /* Returns one of the actions whose text begins with @start, or else that create @thing. */
 static const struct action *find_action(struct author *a, const char *start, const char *thing)
 {
-    const struct action *const tables[] = {commands, faults}, *found = NULL;
+    const struct action *const tables[] = {commands, faults, disasters}, *found = NULL;
     int n = 0;
     for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
         for (const struct action *action = tables[i]; action->text; action++)
@@ -294,10 +326,10 @@ static const struct action *draw_action(struct author *a)
         [DISASTERS] = 10};
     if (chance(a, 14))
         return &settling;
-    if (a->theme && chance(a, 14))
-        return a->theme;
-    if (chance(a, 4))
+    if (chance(a, 3))
         return &taking_advice;
+    if (a->theme->actions[0] && chance(a, THEME_PERCENT))
+        return find_action(a, ONE_LISTED(a, a->theme->actions), NULL);
     if (a->files[a->stack].services[APP].features & FEATURE(AUTOSCALES) && chance(a, 12))
         return find_action(a, "<stack>.app is under load", NULL);
     for (;;) {
@@ -325,7 +357,8 @@ static void add_preparation(struct author *a, const struct action *action, bool 
     step->waits = true;
     step->dies_ms = 0;
     step->is_blind = step->trespasses = false;
-    step->pause_ms = action->effects & RUNS_JOB ? 1000 : step->pause_ms;
+    if (action->effects & (RUNS_JOB | RESTORES)) /* the next step is to find it under way */
+        step->pause_ms = action->effects & RUNS_JOB ? 1000 : below(a, 300);
     if (action->begin) {
         step->needs = ITS_NODE;
         step->lasts_ms = 15000;
@@ -345,6 +378,40 @@ static bool prepare_for(struct author *a, const struct action *action)
     return a->story->n > first;
 }
 
+/* A node fails between two of the durable steps that the command of @step makes it take. */
+static void add_crash(struct author *a, struct step *step)
+{
+    static const char *const crashes[] = {"<node> loses power",
+                                          "<node> loses power",
+                                          "the daemon of <node> is killed",
+                                          "the daemon of <node> is killed",
+                                          "<node> is cut off",
+                                          "the disk of <node> is full"};
+    step->waits = false;
+    step->pause_ms = 0;
+    struct step *crash = add_step(a, find_action(a, ONE_OF(a, crashes), NULL));
+    crash->crash_point = 1 + below(a, chance(a, 50) ? 10 : 30);
+    crash->follows = true;
+    crash->needs = ITS_NODE;
+    if (chance(a, 65)) /* a node notices a cut only when its requests time out */
+        crash->lasts_ms = strstr(crash->action->text, "cut off") ? 12000 : 300;
+    if (chance(a, 70))
+        add_step(a, &settling);
+}
+
+/* What the command of @step has acknowledged must be on the disk. */
+static void add_power_cut(struct author *a, struct step *step)
+{
+    step->waits = true;
+    step->pause_ms = step->dies_ms = 0;
+    struct step *cut = add_step(a, find_action(a, "<node> loses power", NULL));
+    cut->follows = true;
+    cut->is_blind = false;
+    cut->needs = ITS_NODE;
+    cut->lasts_ms = 300;
+    cut->pause_ms = 3000;
+}
+
 /* Something strikes the service of @step while its command runs, or just afterwards. */
 static void add_mishap(struct author *a, struct step *step)
 {
@@ -352,6 +419,16 @@ static void add_mishap(struct author *a, struct step *step)
                                         "<node> loses power"};
     const unsigned effects = step->action->effects;
     const struct action *action = draw_from(a, FAULTS);
+    if (chance(a, effects & (MOVES | RESTORES) ? 70 : effects & RUNS_JOB ? 10 : 30)) {
+        add_crash(a, step);
+        return;
+    }
+    if (effects & (MOVES | RESTORES) && chance(a, 25)) {
+        step->waits = false;
+        step->pause_ms = below(a, 600);
+        add_preparation(a, find_action(a, "volume cancel", NULL), true);
+        return;
+    }
     if (!action || chance(a, 60))
         action = find_action(
             a, effects & (MOVES | RESTORES) ? usual[1 + chance(a, 60)] : ONE_OF(a, usual), NULL);
@@ -359,9 +436,19 @@ static void add_mishap(struct author *a, struct step *step)
     step->pause_ms = effects & RUNS_JOB ? 1000 : step->waits ? step->pause_ms : below(a, 600);
     struct step *mishap = add_step(a, action);
     mishap->follows = true;
-    mishap->needs = chance(a, 80) ? ITS_NODE : THE_LEADER;
+    mishap->needs = chance(a, effects & DEPLOYS ? 60 : 85) ? ITS_NODE : THE_LEADER;
     mishap->pause_ms = chance(a, 60) ? 5000 : mishap->pause_ms; /* until its node counts as down */
     a->later = action->then ? find_action(a, action->then, NULL) : a->later;
+}
+
+static int mishap_percent(const struct step *step)
+{
+    const unsigned effects = step->action->effects;
+    if (effects & (MOVES | RESTORES | RUNS_JOB))
+        return effects & RUNS_JOB ? 60 : 45;
+    if (step->file.services[step->about.service].defect != WORKS)
+        return 35;
+    return effects & (DEPLOYS | BACKS_UP | DRAINS | GIVES_UP | SAVES) ? 15 : 0;
 }
 
 static bool has_storage(const struct author *a, enum storage_kind kind)
@@ -374,30 +461,34 @@ static bool has_storage(const struct author *a, enum storage_kind kind)
     return false;
 }
 
+/* The tenant can have only named volumes, so most themes leave it out. */
+static int draw_stack(struct author *a)
+{
+    const int nth = below(a, a->stacks_n);
+    return a->theme->actions[0] && !a->theme->is_about_tenant ? nth : (STACKS - nth) % STACKS;
+}
+
 /* Like people, a story stays with one stack for a while. */
 static void add_random_step(struct author *a)
 {
     const struct action *action = a->later && chance(a, 40) ? steal(&a->later) : draw_action(a);
-    a->stack = chance(a, 60) ? a->stack : (STACKS - below(a, a->stacks_n)) % STACKS;
-    a->is_at_theme = action == a->theme;
-    a->stack = a->is_at_theme ? 0 : a->stack;
+    a->stack = chance(a, 60) ? a->stack : draw_stack(a);
+    a->stack = a->theme->is_about_tenant && chance(a, 30) ? TENANT : a->stack;
     if (a->files[a->stack].release == 0)
         add_step(a, &commands[0]);
     check(action);
     if (action->storage && !has_storage(a, action->storage))
         return;
-    if (a->is_at_theme && chance(a, 50))
+    if (action->begin && action->needs && chance(a, 50))
         add_step(a, &settling);
     const bool is_prepared = prepare_for(a, action);
     struct step *step = add_step(a, action);
     step->follows |= is_prepared;
     a->later = action->then ? find_action(a, action->then, NULL) : a->later;
-    if (action->effects & (DEPLOYS | MOVES | RESTORES | RUNS_JOB | BACKS_UP) && !action->begin &&
-        chance(a, action->effects & (DEPLOYS | BACKS_UP) &&
-                          step->file.services[step->about.service].defect == WORKS
-                      ? 20
-                      : 60))
+    if (!action->begin && !a->theme->is_calm && chance(a, mishap_percent(step)))
         add_mishap(a, step);
+    else if (action->effects & (MOVES | RESTORES) && !action->begin && chance(a, 35))
+        add_power_cut(a, step);
     /* What was done to data must hold for the next task too. */
     if (action->effects & (MOVES | RESTORES | GIVES_UP) && chance(a, 35)) {
         add_step(a, &settling);
@@ -405,7 +496,8 @@ static void add_random_step(struct author *a)
     }
     /* A service whose update has failed gets a new task. */
     if (step->file.services[step->about.service].defect != WORKS && chance(a, 60))
-        add_preparation(a, find_action(a, "scale -d", NULL), true);
+        add_preparation(a, find_action(a, chance(a, 60) ? "scale -d" : "service move <", NULL),
+                        true);
 }
 
 static void choose_actions(struct author *a, const struct action *table, const int *percent)
@@ -416,16 +508,21 @@ static void choose_actions(struct author *a, const struct action *table, const i
             a->actions[action->group][a->actions_n[action->group]++] = action;
 }
 
-static const struct action *draw_theme(struct author *a)
+static void follow_theme(struct author *a)
 {
-    const struct action *const tables[] = {commands, faults}, *found = NULL;
-    int n = 0;
-    for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
-        for (const struct action *action = tables[i]; action->text; action++)
-            if ((action->effects & GIVES_UP || (action->begin && action->needs)) &&
-                below(a, ++n) == 0)
-                found = action;
-    return found;
+    const struct theme *theme = a->theme;
+    for (int feature = 0; feature < features_n; feature++)
+        for (size_t i = 0; i < ARRAY_SIZE(theme->features) && theme->features[i]; i++)
+            if (service_file_has(&(struct service_file){.features = FEATURE(feature)},
+                                 theme->features[i]))
+                a->theme_features |= FEATURE(feature);
+    a->defect_percent = theme->defect_percent ?: a->defect_percent / 5;
+    a->hasty_percent = theme->hasty_percent ?: theme->is_calm ? 0 : a->hasty_percent / 3;
+    a->dying_percent /= 2;
+    a->copies_percent = theme->copies_percent;
+    a->heir_percent = theme->heir_percent;
+    a->stacks_n = theme->is_about_tenant || chance(a, 35) ? 2 : 1;
+    a->actions_n[JOBS] = 0;
 }
 
 void story_draw(uint64_t seed, struct story *ret)
@@ -435,7 +532,8 @@ void story_draw(uint64_t seed, struct story *ret)
         [VOLUME_CARE] = 55, [BACKUPS] = 35,  [ONE_OFFS] = 20,    [SETTINGS] = 35,
         [GIT] = 25,         [JOBS] = 25,     [TRESPASSING] = 50, [FAULTS] = 70,
         [DISASTERS] = 40};
-    struct author a = {.random = seed, .story = ret};
+    const struct theme *theme = theme_of(seed);
+    struct author a = {.random = seed, .story = ret, .theme = theme};
     int percent[GROUPS];
     for (int group = 0; group < GROUPS; group++)
         percent[group] = !chance(&a, group_percent[group])                             ? 0
@@ -458,14 +556,17 @@ void story_draw(uint64_t seed, struct story *ret)
     a.copies_percent = chance(&a, 40) ? 80 : 0;
     a.heir_percent = chance(&a, 25) ? 40 : 0;
     a.stacks_n = 1 + below(&a, STACKS);
-    a.theme = chance(&a, 70) ? draw_theme(&a) : NULL;
+    if (theme->actions[0])
+        follow_theme(&a);
     *ret = (struct story){.seed = seed};
     while (ret->n < STEPS)
         add_random_step(&a);
-    ret->has_reflinks = chance(&a, 40);
+    ret->has_reflinks = chance(&a, 50);
+    ret->has_trees = chance(&a, 50);
+    ret->is_remote = chance(&a, theme->storage[0] == PROJECT ? 70 : 25);
     ret->sync_ms = chance(&a, 35) ? 10 : 0;
     ret->ends_with_wrong_calls = chance(&a, 15);
-    ret->has_host_paths = chance(&a, 60) || (a.theme && a.theme->storage == HOST_PATH);
+    ret->has_host_paths = chance(&a, 60) || theme->storage[0] == HOST_PATH;
 }
 
 void story_fit_for_replay(struct story *story)
@@ -481,6 +582,6 @@ void story_fit_for_replay(struct story *story)
             story->steps[n++] = *s;
     }
     story->n = n;
-    story->has_reflinks = story->has_host_paths = false;
+    story->has_reflinks = story->has_host_paths = story->is_remote = false;
     story->ends_with_wrong_calls = true;
 }

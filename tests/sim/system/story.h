@@ -53,7 +53,10 @@ enum effect {
 
     OUTAGE = 1 << 20,    /* of its node (outage.h) */
     TWO_NODES = 1 << 21, /* and of the next one */
-    ORDERLY = 1 << 22,   /* the node tells the others first */
+    ORDERLY = 1 << 22,   /* the others wait for the node, as after a shutdown */
+    ALL_NODES = 1 << 27,
+    DAEMON_ONLY = 1 << 29, /* the containers and devices of its node go on */
+    DAMAGES = 1 << 28,     /* data on its node */
 
     /* These say how to carry it out. */
     WITH_FILE = 1 << 23,      /* the stack's next Compose file is written first */
@@ -92,8 +95,9 @@ enum need {
     ALL_ACTIVE = 1 << 25,
     NO_OUTAGE = 1 << 26,
     TWO_COPIES = 1 << 27,
-    MORE_REPLICAS = 1 << 28, /* its number is higher than the service has */
-    REFLINKS = 1 << 29,      /* for its volume */
+    MORE_REPLICAS = 1 << 28,  /* its number is higher than the service has */
+    REFLINKS = 1 << 29,       /* for its volume */
+    OTHER_REPLICAS = 1 << 30, /* its number is not what the service has */
 };
 
 /* Where data is saved. */
@@ -152,6 +156,7 @@ struct step {
     const struct action *action;
     int machine; /* where a command is typed, or a fault strikes */
     struct placeholders about;
+    int crash_point; /* if not 0, the fault strikes the node that reaches so many more (world.h) */
     int lasts_ms;    /* of a fault, unless the cluster settles before */
     bool endures;    /* the cluster does not settle before that */
     unsigned needs;  /* besides those of its action */
@@ -170,6 +175,8 @@ struct story {
     struct step steps[STEPS_MAX];
     size_t n;
     bool has_reflinks;
+    bool has_trees;      /* programs keep a directory of files beside their rows */
+    bool is_remote;      /* users deploy as if from a laptop, so project files are sent */
     bool has_host_paths; /* they exist on all machines before the first deploy */
     int sync_ms; /* of all disks; without any, no power cut falls between a write and its sync */
     bool ends_with_wrong_calls;
@@ -181,7 +188,7 @@ bool step_names_service(const struct step *step);
 /* Return true if @step is about this service, its stack, or the whole cluster. */
 bool step_concerns(const struct step *step, int stack, int role);
 
-/* Draw the story of @seed. It uses a random subset of the features and faults. */
+/* Draw the story of @seed. It keeps to its theme and a random subset of the other actions. */
 void story_draw(uint64_t seed, struct story *ret);
 
 /* Leave out what the machines of a replay lack: some faults, DRBD, a file server and a git server.

@@ -19,7 +19,8 @@
  *   images.c      runtime/image: what needs a registry or layers
  *   drbd.c        runtime/drbd
  *   restic.c      runtime/restic
- *   git.c         git, and the child that deploys from it
+ *   spawn.c       the start of a daemon's children, and their sandboxes
+ *   git.c         git
  *   kernel.c      networks, HAProxy, cgroups and mounts
  *
  * Everything else is real, including Raft's log and the volumes: each machine has a root directory
@@ -37,10 +38,11 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#define NEVER    INT64_MAX
-#define DATA_DIR "/var/lib/wherry"
-#define RUN_DIR  "/run/wherry"
-#define EPOCH_MS INT64_C(3800000000000) /* the time of day at which a run begins */
+#define NEVER       INT64_MAX
+#define DATA_DIR    "/var/lib/wherry"
+#define RUN_DIR     "/run/wherry"
+#define WITH_VOLUME "-volume"              /* ends the tag of an image that has a VOLUME */
+#define EPOCH_MS    INT64_C(3800000000000) /* the time of day at which a run begins */
 
 enum {
     MACHINES = 5,
@@ -52,6 +54,9 @@ enum {
     BOOTED_MS = 1000000, /* the machines' uptime at which a run begins */
     EXIT_AGAIN = 77,     /* of a daemon that would execute itself again */
     SIZE_CLASSES = 32,
+    CGROUPS_MAX = 8,     /* the cgroups for quotas on one machine */
+    FIRST_PORT = 8000,   /* that the stacks publish */
+    CRASH_POINT_MS = 10, /* for which a thread stands still there */
 };
 
 enum message_kind {
@@ -126,7 +131,12 @@ struct machine {
     struct wire wires[MACHINES]; /* to each machine */
     const char *options;         /* more of them for its daemon, or NULL */
     size_t backends;             /* that its published ports lead to */
-    uint16_t taken_port;         /* another program listens there and on the next four; 0: none */
+    uint64_t served_ports;       /* the set of those that lead to any, from FIRST_PORT on */
+    struct quota_cgroup {
+        char name[96];
+        int64_t memory_bytes;
+    } cgroups[CGROUPS_MAX];
+    uint16_t taken_port; /* another program listens there and on the next four; 0: none */
 };
 
 /* What the program of a container does, from its environment: SERVICE, NEEDS, RELEASE, STARTS_MS,
@@ -135,7 +145,7 @@ struct machine {
 struct behaviour {
     char service[48];   /* STACK.NAME; "" for standalone and init containers */
     char needs[48];     /* the service that it connects to when it starts */
-    char meant_for[16]; /* "production" or "preview": whose variables it has got */
+    char meant_for[16]; /* "production", "preview" or "both": whose variables it has got */
     int64_t release;
     int64_t starts_ms; /* until it serves, or until it is done if it runs once */
     int64_t port;
@@ -173,6 +183,8 @@ struct box {
     int64_t step, steps_done; /* as in struct container_state */
     bool past_steps;
     bool paused, asleep;
+    pid_t guard;               /* that thaws it if its daemon dies; 0: none */
+    int64_t paused_ms;         /* since when */
     int64_t memory;            /* is new at each start, and a restore keeps it */
     bool was_copied;           /* that memory has run in another container */
     int64_t asleep_run;        /* that was stopped as a sleeper; 0: none */
@@ -198,7 +210,7 @@ struct copy {
     bool has_file_system, mounted;
 };
 
-/* A process that a daemon has started. Its order and answer are files in its directory. */
+/* A process that a daemon has started. Its directory has a file for each of its descriptors. */
 struct child {
     enum {
         CHILD_NONE,
@@ -210,6 +222,7 @@ struct child {
     int machine;
     int64_t life; /* of the daemon */
     char directory[32];
+    char command[16]; /* of wherry */
     int status;
 };
 
@@ -222,7 +235,9 @@ struct world {
     struct sim_process *running; /* that has the turn, or had it last */
     bool verbose;
     bool wires_changed, boxes_changed, copies_changed, children_changed;
-    bool has_reflinks; /* all disks do */
+    bool has_reflinks;     /* all disks do */
+    int crash_points_left; /* until the one that the coordinator waits for; 0: none */
+    int crash_machine;     /* that has reached it */
     bool registry_away, target_away, target_damaged;
     char missing_tag[48]; /* that no image has been pushed under; "": none */
     unsigned char latest_pushes;
@@ -309,6 +324,10 @@ void fiber_await(int64_t deadline_ms);
 
 /* Make the event loop report @fd as readable while the inbox has a message. */
 void fiber_report_inbox(int fd);
+
+/* The daemon is about to do something that outlasts it. If the coordinator waits for this crash
+ * point, the thread stands still for long enough that a fault can strike first. */
+void fiber_reach_crash_point(void);
 
 /* End this process with @status. */
 _Noreturn void process_exit(int status);

@@ -6,6 +6,14 @@
 #include "tests/sim/system/releases.h"
 #include "tests/sim/system/shutdown.h"
 
+#include <sys/param.h>
+
+enum {
+    PAUSE_MAX_MS = 10000,
+};
+
+static int64_t last_trouble_ms; /* since when no fault has gone on; NEVER: one may still */
+
 /* A sidecar stops with its host. */
 static void permit_stop(enum permit_kind kind, struct permit_object who, const struct step *step)
 {
@@ -41,6 +49,8 @@ static bool is_stopped_by(const struct step *step, int stack, int role)
 static void on_stopping_step(const struct step *step)
 {
     const unsigned effects = step->action->effects;
+    if (step->action->group >= FAULTS)
+        last_trouble_ms = NEVER;
     if (effects & DRAINS)
         outage_give_up(step->about.node);
     FOR_EACH_SERVICE (stack, role) {
@@ -113,16 +123,33 @@ static void judge_stop(const struct box *b, struct permit_object who, int exit_c
                   b->id, b->does.service, b->machine + 1);
 }
 
-static void judge_pauses(void)
+/* Judge the tasks that were paused after @since_ms, and before @until_ms. */
+static void judge_pauses(int64_t since_ms, int64_t until_ms)
 {
     FOR_EACH_SERVICE (stack, role)
         for (const struct box *b = NULL; (b = next_running(role_title(stack, role), b));)
-            if (violates(CHECK_NOT_PAUSED, !b->paused, NULL))
+            if (violates(CHECK_NOT_PAUSED,
+                         !b->paused || b->paused_ms <= since_ms || b->paused_ms > until_ms, NULL))
                 violation("stays-paused", "%s of %s does not go on", b->id, b->does.service);
+}
+
+static void on_availability_census(void)
+{
+    renew_standing_permits();
+    if (faults_are_on() || outage_is_on(ANY))
+        last_trouble_ms = NEVER;
+    else
+        last_trouble_ms = MIN(last_trouble_ms, world->now_ms);
+    judge_pauses(last_trouble_ms, world->now_ms - PAUSE_MAX_MS);
+}
+
+static void judge_pauses_at_rest(void)
+{
+    judge_pauses(0, NEVER);
 }
 
 const struct watcher availability_watcher = {.on_step = on_stopping_step,
                                              .on_deploy = on_stopping_deploy,
-                                             .on_census = renew_standing_permits,
+                                             .on_census = on_availability_census,
                                              .on_exit = judge_stop,
-                                             .at_rest = judge_pauses};
+                                             .at_rest = judge_pauses_at_rest};

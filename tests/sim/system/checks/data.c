@@ -39,6 +39,8 @@ static struct followed_data {
     struct row_set floor;         /* that it must have despite its permits */
     struct row_set saved[MEDIA];  /* that each kind of copy has for sure */
     struct row_set saving[MEDIA]; /* that it had when such a copy was begun */
+    int64_t tree_row;             /* with which its tree was written; 0: it may have any */
+    int64_t edited_release;       /* the last whose program has edited its notes */
     int version;                  /* counts how often it has lost rows */
     int machine;                  /* of the last write, or start with all rows */
     int lost_disks;               /* since its last write */
@@ -49,6 +51,9 @@ static struct followed_data {
     bool is_recorded;         /* a census has listed a task of it as running, before any failover */
     bool has_failed_over;     /* and nobody has dealt with that yet */
 } entries[STACKS * SERVICES * SLOTS];
+
+/* Whether a deploy of single services may have left storage with its former service. */
+static bool is_partly_deployed[STACKS];
 
 /* The version of the data that each container has. */
 static struct {
@@ -184,6 +189,7 @@ static void go_on_with(struct followed_data *d, const struct row_set *found, int
     for (int medium = 0; medium < MEDIA; medium++)
         intersect(&d->saving[medium], found);
     d->version++;
+    d->tree_row = 0;
     d->mirrored = false;
 }
 
@@ -240,6 +246,15 @@ void data_on_read(const struct box *b, const char *rows, bool at_start)
     seen[b - world->boxes].version = d->version;
 }
 
+void data_on_read_tree(const struct box *b, int64_t number)
+{
+    const struct followed_data *d = entry_of(b);
+    if (d->tree_row > 0 && d->kind != SHARED && !is_replaced(d, b) &&
+        !permit_find(PERMITS_TO_LOSE, d->object) &&
+        violates(CHECK_TREE_FOUND, number == d->tree_row, NULL))
+        report("loses-writes-tree", d, "has all rows, but not the files written with the last");
+}
+
 const char *data_next_row(const struct box *b)
 {
     static char row[ROW_SIZE];
@@ -271,6 +286,10 @@ static void judge_writers(const struct followed_data *d, const struct box *b)
         return;
     if (other && !str_equal(other->does.service, b->does.service) && d->may_have_two_owners)
         violation("two-writers-after-rollback", "%shas two writers at once", d->name);
+    else if (other && is_partly_deployed[d->object.stack] &&
+             (!str_equal(other->does.service, b->does.service) ||
+              other->does.is_renamed != b->does.is_renamed))
+        violation("two-writers-after-partial-deploy", "%shas two writers at once", d->name);
     else
         report(is_near ? "two-writers-one-node" : "two-writers", d, "has two writers at once");
 }
@@ -285,6 +304,7 @@ void data_on_write(const struct box *b, bool mirrored)
     add_row(&d->rows, row);
     d->machine = b->machine;
     d->mirrored = mirrored;
+    d->tree_row = mirror_below(b) || permit_find(PERMITS_TO_LOSE, d->object) ? 0 : row;
     d->lost_disks = 0;
 }
 
@@ -298,6 +318,7 @@ static void permit_loss(struct followed_data *d, enum permit_kind kind, const st
     intersect(&d->floor, floor);
     permit_grant(kind, d->object, step);
     d->has_failed_over = false;
+    d->tree_row = 0;
     if (kind != PERMIT_RESTORED)
         d->saved[IN_OLD_DATA] = no_rows;
 }
@@ -348,10 +369,14 @@ static bool is_concerned(const struct step *step, struct permit_object o)
 static void on_data_step(const struct step *step)
 {
     const struct action *action = step->action;
+    const bool renews = action->effects & GIVES_UP && action->effects & DEPLOYS;
+    is_partly_deployed[step->about.stack] |= step->file.is_partial;
     FOR_EACH_SERVICE (stack, role)
         for (int slot = 0; slot <= REPLICAS_MAX; slot++) {
             struct followed_data *d = entry_at(stack, role, slot);
-            if (!is_concerned(step, d->object) || (!*d->name && !step_names_service(step)))
+            const enum storage_kind kind = releases_any(stack, role)->storage;
+            if (!is_concerned(step, d->object) || (renews ? kind != ANONYMOUS && kind != PINNED
+                                                          : !*d->name && !step_names_service(step)))
                 continue;
             if (action->effects & SAVES)
                 begin_saving(d, action->medium);
@@ -369,6 +394,9 @@ static void on_data_step(const struct step *step)
 static void on_data_command(const struct user_command *c, enum result result)
 {
     const struct action *action = c->step->action;
+    if (action->group == DEPLOYING && action->effects & DEPLOYS && result == SUCCEEDED &&
+        !commands_are_running())
+        is_partly_deployed[c->step->about.stack] = false;
     for (struct followed_data *d = NULL; (d = next_entry(d));)
         if (action->effects & SAVES && result == SUCCEEDED && c->step->waits &&
             is_concerned(c->step, d->object) && next_user(d, NULL))
@@ -501,9 +529,25 @@ bool data_has_failed_over(int stack, int role)
     return false;
 }
 
+/* A deploy that brings other notes must keep the program's. */
+static void edit_notes(struct followed_data *d)
+{
+    const struct box *b = next_user(d, NULL);
+    if (!b || !b->serves || b->paused || b->does.release == d->edited_release || old_n == OLD_MAX ||
+        !guarantees_know_service(d->object.stack, d->object.role) ||
+        world->machines[b->machine].disk_full || permit_find(PERMITS_TO_LOSE, d->object))
+        return;
+    d->edited_release = b->does.release;
+    old[old_n] = (struct old_data){.of = d, .machine = ANY};
+    snprintf(old[old_n].row, ROW_SIZE, "note of %s at %lld\n", b->id, (long long)world->now_ms);
+    old_n += program_edit_notes(b, old[old_n].row);
+}
+
 static void on_data_census(void)
 {
     for (struct followed_data *d = NULL; (d = next_entry(d));) {
+        if (d->kind == PROJECT)
+            edit_notes(d);
         for (const struct task_info *t = NULL;
              (t = census_task(d->object.stack, d->object.role, t));)
             d->is_recorded |=

@@ -69,6 +69,17 @@ static void write_layer_files(void)
                 write_layer_file(b, ON_MACHINE(stack, role, b->machine));
 }
 
+/* A live move takes the files along. */
+static void follow_live_move(const struct box *b, struct permit_object who)
+{
+    for (const struct box *old = world->boxes; old < world->boxes + world->boxes_n; old++)
+        for (struct layer_file *f = layer_files; f < layer_files + BOXES; f++)
+            if (*f->id && old != b && old->memory == b->memory && str_equal(f->id, old->id)) {
+                str_fill(f->id, sizeof(f->id), b->id);
+                f->who = who;
+            }
+}
+
 static void judge_layer_files(void)
 {
     for (struct layer_file *f = layer_files; f < layer_files + BOXES; f++) {
@@ -85,4 +96,5 @@ static void judge_layer_files(void)
 const struct watcher layer_watcher = {.on_step = on_layer_step,
                                       .on_deploy = on_layer_deploy,
                                       .on_census = write_layer_files,
+                                      .on_start = follow_live_move,
                                       .at_rest = judge_layer_files};

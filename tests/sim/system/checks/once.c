@@ -9,6 +9,9 @@
 
 enum {
     START_PERIOD_MS = 15000, /* of the health checks in stacks.c */
+    JOB_RESTARTS = 1,        /* that the restart policies there allow */
+    SERVICE_RESTARTS = 2,
+    ATTEMPTS_MAX = 512,
 };
 
 static struct run_history {
@@ -19,10 +22,35 @@ static struct run_history {
     int failed_release;  /* whose rollout has been paused or rolled back; 0: none */
     int64_t last_task;   /* that the service had by then */
     int restarts_due;
+    int interruptions; /* of runs, for which no second task has been listed */
 } histories[STACKS][SERVICES];
 
 static int64_t schemas[STACKS];
-static char completed_ids[BOXES][33];
+
+/* How the runs of each container have ended. */
+static struct exits {
+    char id[33];
+    bool has_completed;
+    int failures; /* of its own, since it last served */
+} exits[BOXES];
+
+/* The tasks of jobs that have started. */
+static struct attempt {
+    int64_t task_id;
+    int64_t service_id, run, slot; /* 0 until a census has listed it */
+    bool may_repeat;               /* an earlier attempt in its slot */
+} attempts[ATTEMPTS_MAX];
+static size_t attempts_n;
+
+static struct exits *exits_of(const struct box *b)
+{
+    struct exits *e = &exits[b - world->boxes];
+    if (!str_equal(e->id, b->id)) {
+        *e = (struct exits){0};
+        str_fill(e->id, sizeof(e->id), b->id);
+    }
+    return e;
+}
 
 int64_t guarantees_schema(int stack)
 {
@@ -108,18 +136,44 @@ static void note_failure(int stack, int role)
 
 static void judge_schedule(const struct job_info *job)
 {
-    for (size_t i = 1; i < job->runs_n; i++)
-        if (job->runs[i].scheduled_ms &&
-            violates(CHECK_SCHEDULE_ONCE, job->runs[i].scheduled_ms > job->runs[i - 1].scheduled_ms,
-                     NULL))
+    int64_t last_ms = 0;
+    for (const struct run_info *run = job->runs; run && run < job->runs + job->runs_n; run++) {
+        if (run->scheduled_ms && violates(CHECK_SCHEDULE_ONCE, run->scheduled_ms > last_ms, NULL))
             violation("reruns-schedule", "run %d of %s is for a time that has had its run",
-                      (int)job->runs[i].number, job->name);
+                      (int)run->number, job->name);
+        last_ms = MAX(last_ms, run->scheduled_ms);
+    }
+}
+
+/* Only the lists tell which run of a scheduled job a task belongs to. */
+static void judge_attempt(struct run_history *h, const struct service_info *job,
+                          const struct task_info *t)
+{
+    struct attempt *a = attempts + attempts_n;
+    while (a > attempts && a[-1].task_id != t->id)
+        a--;
+    if (a-- == attempts || a->service_id)
+        return;
+    bool is_first = true;
+    for (const struct attempt *other = attempts; other < a; other++)
+        is_first &=
+            other->service_id != job->id || other->run != t->job_run || other->slot != t->slot;
+    *a = (struct attempt){t->id, job->id, t->job_run, t->slot, a->may_repeat};
+    if (!is_first && h->interruptions > 0)
+        h->interruptions--;
+    else if (!a->may_repeat && violates(CHECK_RUNS_ONCE, is_first, NULL))
+        violation("reruns-job", "run %d of %s has started again in t%d", (int)t->job_run, job->name,
+                  (int)t->id);
 }
 
 static void on_run_census(void)
 {
     FOR_EACH_SERVICE (stack, role)
         note_failure(stack, role);
+    for (int stack = 0; stack < STACKS; stack++)
+        for (const struct task_info *t = NULL; (t = census_task(stack, JOB, t));)
+            if (census_service(stack, JOB))
+                judge_attempt(&histories[stack][JOB], census_service(stack, JOB), t);
     for (size_t i = 0; i < census.jobs.jobs_n; i++)
         judge_schedule(&census.jobs.jobs[i]);
 }
@@ -135,8 +189,12 @@ static bool is_failing(const struct box *b)
 
 static void judge_dependency(const struct box *b, int stack)
 {
+    const bool is_migrated = histories[stack][MIGRATE].completed[b->does.release];
+    const bool may_go_back = !is_migrated && guarantees_have_spared(stack, APP, b->does.release) &&
+                             b->does.release < releases_any(stack, APP)->release;
     if (str_ends(b->does.needs, ".migrate") &&
-        violates(CHECK_MIGRATION_FIRST, histories[stack][MIGRATE].completed[b->does.release], NULL))
+        violates(CHECK_MIGRATION_FIRST, is_migrated,
+                 may_go_back ? permit_grant(PERMIT_UNJUDGED, OF_SERVICE(stack, APP), NULL) : NULL))
         violation("starts-without-migration",
                   "release %lld of %s starts, but its migration has not succeeded",
                   (long long)b->does.release, b->does.service);
@@ -164,8 +222,12 @@ static void judge_run(const struct box *b, struct permit_object who)
     /* A schedule asks by itself. */
     const bool is_due = b->starts == 1 && (h->tasks[b->does.release] < file->replicas ||
                                            service_file_has(file, "schedule:"));
-    const bool is_restart = b->starts > 1 ? !str_equal(completed_ids[b - world->boxes], b->id)
-                                          : !is_due && h->restarts_due > 0;
+    const bool is_restart =
+        b->starts > 1 ? !exits_of(b)->has_completed : !is_due && h->restarts_due > 0;
+    if (who.role == JOB && b->starts == 1 && attempts_n < ATTEMPTS_MAX)
+        attempts[attempts_n++] = (struct attempt){
+            .task_id = strtoll(b->id + 1, NULL, 10),
+            .may_repeat = permit_find(PERMIT(LOST_RUN), OF_SERVICE(who.stack, JOB))};
     if (h->restarts_due > 0 && (b->starts > 1 || h->tasks[b->does.release] >= file->replicas))
         h->restarts_due--;
     struct permit *permit = is_restart                ? permit_grant(PERMIT_RESTART, who, NULL)
@@ -180,9 +242,21 @@ static void judge_run(const struct box *b, struct permit_object who)
     h->unfinished |= 1U << b->machine;
 }
 
+static void judge_restart(const struct box *b, struct permit_object who)
+{
+    const int failures = exits_of(b)->failures;
+    const int allowed = who.role == JOB ? JOB_RESTARTS : who.role == MIGRATE ? 0 : SERVICE_RESTARTS;
+    if (failures > 0 &&
+        (b->does.runs_once || releases_all_have(who.stack, who.role, "restart_policy:")) &&
+        violates(CHECK_RESTART_ALLOWED, failures <= allowed, NULL))
+        violation("restarts-too-often", "%s of %s starts again after %d failures", b->id,
+                  b->does.service, failures);
+}
+
 static void on_run_start(const struct box *b, struct permit_object who)
 {
     struct run_history *h = &histories[who.stack][who.role];
+    judge_restart(b, who);
     if (b->does.runs_once)
         judge_run(b, who);
     else if (h->failed_release && b->run == 1 && strtoll(b->id + 1, NULL, 10) > h->last_task &&
@@ -201,11 +275,17 @@ static void on_run_exit(const struct box *b, struct permit_object who, int exit_
     struct run_history *h = &histories[who.stack][who.role];
     if (b->does.runs_once && exit_code == 0) {
         h->completed[b->does.release] = true;
-        str_fill(completed_ids[b - world->boxes], sizeof(completed_ids[0]), b->id);
+        exits_of(b)->has_completed = true;
     }
+    /* A program that has served may have done so for long enough to start a new count. */
+    if (!b->signal && exit_code != 0)
+        exits_of(b)->failures = b->does.fails || b->does.runs_once ? exits_of(b)->failures + 1 : 0;
     /* The restart of a job comes on another node if its own leaves. */
-    if (who.role == JOB && exit_code != 0 && b->starts == 1)
-        h->restarts_due += !b->signal || machine_is_in_shutdown(b->machine);
+    if (who.role == JOB && exit_code != 0 && b->starts == 1 &&
+        (!b->signal || machine_is_in_shutdown(b->machine))) {
+        h->restarts_due++;
+        h->interruptions++;
+    }
     if (b->does.migrates && exit_code == 0)
         schemas[who.stack] = MAX(schemas[who.stack], b->does.release);
     if (b->does.migrates && machine_is_in_shutdown(b->machine))

@@ -7,6 +7,7 @@
 
 enum {
     SETTLING_MAX_MS = 5000,
+    RESERVATIONS_MAX = 2 * NODES, /* of stacks.c, for which the nodes have memory */
 };
 
 /* The plan that came just before the deploy of @step, and the cluster before that. */
@@ -52,7 +53,8 @@ void guarantees_on_plan(const struct step *step, const struct user_command *plan
     record_copy(&task_list_reply_type, &census.tasks, &planned.tasks);
     planned.converted = ANY;
     for (int role = 0; role < SERVICES; role++)
-        if (guarantees_may_convert(&step->file, role) && !census_has_operation(step->about.stack))
+        if (guarantees_may_convert(&step->file, role) && !census_has_operation(step->about.stack) &&
+            (!step->file.is_partial || role == step->file.selected))
             planned.converted = role;
     planned.step = step;
     planned.status = plan->status;
@@ -95,12 +97,30 @@ static void judge_service_plan(const char *name, bool scales, const struct permi
                               : str_equal(done, "scale") &&
                                     (find_item("update", name) || now->spec.autoscale.max > 0 ||
                                      (now->spec.sidecar && scales));
+    int stack, role;
+    /* A failover has shown the service to be long-running while the plan waited for a node. */
+    if (!permit && str_equal(done, "keep") && !planned.is_steady &&
+        before->spec.restart.implicit != now->spec.restart.implicit &&
+        service_parse(name, &stack, &role))
+        permit = permit_grant(PERMIT_OVERTAKEN, OF_SERVICE(stack, role), NULL);
     if (violates(CHECK_AS_PLANNED, find_item(done, name) || is_alike || is_setting, permit))
         violation("deploy-differs-from-plan", "the plan does not say '%s %s'", done, name);
 }
 
+/* True if a new task may have to wait for the memory of one that stops. */
+static bool are_nodes_full(const struct service_list_reply *list)
+{
+    int64_t reservations = 0;
+    for (size_t i = 0; i < list->services_n; i++)
+        if (list->services[i].spec.reservations.memory_bytes > 0)
+            reservations += list->services[i].replicas;
+    return 2 * reservations > RESERVATIONS_MAX;
+}
+
 static bool places_at_once(const struct stack_file *file)
 {
+    if (are_nodes_full(&planned.services) || are_nodes_full(&census.services))
+        return false;
     for (const struct service_file *s = file->services; s < file->services + SERVICES; s++)
         if (s->present &&
             (s->needs >= 0 || s->storage == HOST_PATH || service_file_has(s, "devices:")))
@@ -124,6 +144,33 @@ static void judge_task_plan(const struct task_info *t, int role, const struct pe
     if (violates(CHECK_AS_PLANNED, is_new ? node && str_starts(node, t->node) : !node, permit))
         violation("task-differs-from-plan", "%s %s on %s, which the plan does not say", t->name,
                   is_new ? "has a new task" : "keeps its task", t->node);
+}
+
+static void judge_ended_tasks(int stack, const struct permit *permit)
+{
+    for (const struct task_info *t = planned.tasks.tasks;
+         t && t < planned.tasks.tasks + planned.tasks.tasks_n; t++) {
+        const struct service_info *s = find_listed(&census.services, t->service);
+        bool has_slot = false;
+        for (size_t i = 0; i < census.tasks.tasks_n; i++)
+            has_slot |= str_equal(census.tasks.tasks[i].name, t->name) &&
+                        !str_equal(census.tasks.tasks[i].desired, "end");
+        if (s && str_equal(s->stack, stack_names[stack]) && planned.converted == ANY &&
+            s->spec.mode == MODE_REPLICATED && s->spec.autoscale.max == 0 && !s->spec.sidecar &&
+            str_equal(t->state, "running") &&
+            violates(CHECK_AS_PLANNED, has_slot == !find_item("stop", t->name), permit))
+            violation("task-differs-from-plan", "%s %s, which the plan does not say", t->name,
+                      has_slot ? "goes on" : "is stopped");
+    }
+}
+
+static void judge_home(int stack, int role, const struct permit *permit)
+{
+    const struct volume_info *volume = census_volume(stack, role);
+    const char *node = volume ? find_item("home", volume->name) : NULL;
+    if (node && violates(CHECK_AS_PLANNED, str_starts(node, volume->node), permit))
+        violation("volume-differs-from-plan", "%s is on %s, which the plan does not say",
+                  volume->name, volume->node);
 }
 
 static bool is_refusal(int status)
@@ -151,7 +198,13 @@ static void judge_plan(const struct user_command *c)
     if (violates(CHECK_AS_PLANNED, agrees, permit_unless(planned.is_alone, stack, APP)))
         violation("plan-misses-refusal", "the plan exits with %d, and the deploy with %d",
                   planned.status, c->status);
-    for (int role = 0; role < SERVICES && c->status == 0 && planned.status == 0; role++) {
+    if (c->status != 0 || planned.status != 0)
+        return;
+    const bool is_certain = planned.is_alone && planned.is_steady;
+    judge_ended_tasks(stack, permit_unless(is_certain, stack, APP));
+    for (int role = 0; role < SERVICES; role++) {
+        if (places_at_once(&c->step->file))
+            judge_home(stack, role, permit_unless(is_certain, stack, role));
         cleanup_free char *renamed = str_printf("%s" RENAMED, role_title(stack, role));
         cleanup_free char *volume =
             placeholders_text("<volume>", &(struct placeholders){.stack = stack, .service = role});
@@ -166,9 +219,7 @@ static void judge_plan(const struct user_command *c)
         for (const struct task_info *t = NULL; role != JOB && (t = census_task(stack, role, t));)
             if (str_equal(t->desired, "run") && census_service(stack, role) &&
                 role != planned.converted && t->revision == census_service(stack, role)->revision)
-                judge_task_plan(
-                    t, role,
-                    permit_unless(planned.is_alone && planned.is_steady && !scales, stack, role));
+                judge_task_plan(t, role, permit_unless(is_certain && !scales, stack, role));
     }
 }
 
@@ -205,6 +256,7 @@ static void after_deploy(const struct user_command *c)
          role++) {
         const struct service_file *s = &file->services[role];
         if (s->defect == WORKS && (s->present || strstr(c->line, "--prune")) &&
+            (!file->is_partial || (role == file->selected && !s->renamed)) &&
             violates(CHECK_DEPLOY_TRUTHFUL,
                      census_release(file->stack, role) == (s->present ? s->release : 0), NULL))
             violation("deploy-differs-from-file", "a deploy succeeded, but %s has release %d",

@@ -7,9 +7,24 @@
 /* A person may have stopped it, now or at the time of a backup. */
 static bool is_stopped[STACKS][SERVICES], was_stopped[STACKS][SERVICES];
 
+/* A person or a fault has done something for which it may have to wait for good. */
+static bool has_quota[STACKS], may_lack_data[STACKS][SERVICES];
+
+static void note_obstacles(const struct step *step)
+{
+    const unsigned effects = step->action->effects;
+    const bool harms_data =
+        effects & (GIVES_UP | DELETES | RESTORES | DAMAGES) || step->action->group == DISASTERS;
+    FOR_EACH_SERVICE (stack, role) {
+        has_quota[stack] |= effects & SETS_QUOTA && step_concerns(step, stack, role);
+        may_lack_data[stack][data_role(role)] |= harms_data && step_concerns(step, stack, role);
+    }
+}
+
 static void note_stops(const struct step *step)
 {
     const unsigned effects = step->action->effects;
+    note_obstacles(step);
     FOR_EACH_SERVICE (stack, role) {
         if (!step_concerns(step, stack, role == SIDECAR ? APP : role))
             continue;
@@ -37,13 +52,65 @@ static bool is_explained(int stack, int role)
 /* Status reports only the cause, and notes the services that wait for it. */
 static bool waits_for_problem(int stack, int role)
 {
-    const int needed = role == SIDECAR ? APP : role == APP ? releases_any(stack, APP)->needs : -1;
+    const int needed = role == SIDECAR ? APP : releases_any(stack, role)->needs;
     for (int other = 0; other < SERVICES; other++)
         if (census_has_operation(stack) && census_has_note(stack, role, NULL) &&
             is_explained(stack, other))
             return true;
-    return needed >= 0 && census_service(stack, role) &&
-           (is_explained(stack, needed) || waits_for_problem(stack, needed));
+    return needed >= 0 && needed != role && census_service(stack, role) &&
+           ((census_is_stopped(stack, needed) && census_has_note(stack, role, NULL)) ||
+            is_explained(stack, needed) || waits_for_problem(stack, needed));
+}
+
+static bool has_defect(int stack, int role)
+{
+    for (const struct task_info *t = NULL; (t = census_task(stack, role, t));)
+        if (releases_service(stack, role, strtol(strchr(t->image, ':') + 1, NULL, 10))->defect)
+            return true;
+    return releases_service(stack, role, census_release(stack, role))->defect != WORKS;
+}
+
+/* True if the files, a person or a disaster have given this service a reason not to run. */
+static bool has_obstacle(int stack, int role)
+{
+    static const char *const demands[] = {"constraints:", "resources: {reservations",
+                                          "max_replicas_per_node:", "restart_policy:"};
+    const struct service_file *file = releases_any(stack, role);
+    int needed = role == SIDECAR ? APP : file->needs;
+    bool found = role == MIGRATE || role == JOB || has_defect(stack, role) || has_quota[stack] ||
+                 (file->storage && may_lack_data[stack][data_role(role)]);
+    for (size_t i = 0; i < ARRAY_SIZE(demands); i++)
+        found |= service_file_has(file, demands[i]);
+    for (int machine = 0; machine < NODES; machine++)
+        found |= !census_node(machine) || !str_equal(census_node(machine)->availability, "active");
+    if (needed == MIGRATE) {
+        found |= !census_has_completed(stack, MIGRATE);
+        needed = releases_any(stack, MIGRATE)->needs;
+    }
+    return found || (needed >= 0 && count_serving(role_title(stack, needed)) == 0);
+}
+
+/* Replicas that must not all be away at once wait for each other. */
+static bool stays_on_drained_node(int stack, int role)
+{
+    for (const struct box *b = NULL; (b = next_running(role_title(stack, role), b));)
+        if (!b->does.runs_once && census_node(b->machine) &&
+            str_equal(census_node(b->machine)->availability, "drain") &&
+            !(releases_any(stack, role)->storage == PER_REPLICA && is_explained(stack, role)))
+            return true;
+    return false;
+}
+
+static bool is_unreachable(int stack, int role)
+{
+    const uint64_t port = UINT64_C(1) << (stack_port(stack, role) - FIRST_PORT);
+    uint64_t served = port;
+    for (int machine = 0; machine < NODES; machine++)
+        served &= world->machines[machine].served_ports;
+    for (const struct box *b = NULL; (b = next_running(role_title(stack, role), b));)
+        if (b->serves && b->does.port && census_service(stack, role)->ports_n > 0 && !served)
+            return true;
+    return false;
 }
 
 /* Returns the kind of violation that this service would be if it stayed as it is, or NULL. */
@@ -51,12 +118,20 @@ static const char *find_fault(int stack, int role)
 {
     const struct service_info *s = census_service(stack, role);
     const char *name = role_title(stack, role);
+    if (s && !s->stopped && stays_on_drained_node(stack, role))
+        return "drain-never-ends";
     if (is_explained(stack, role) || waits_for_problem(stack, role))
-        return NULL;
+        return s && !s->stopped && count_serving(name) < s->replicas && !has_obstacle(stack, role)
+                   ? "down-without-cause"
+                   : NULL;
+    if (s && s->stopped && !is_stopped[stack][role])
+        return "stopped-unasked";
     if (!s || s->stopped)
-        return next_running(name, NULL)        ? "runs-unwanted"
-               : s && !is_stopped[stack][role] ? "stopped-unasked"
-                                               : NULL;
+        return next_running(name, NULL)                   ? "runs-unwanted"
+               : s && !census_has_note(stack, role, NULL) ? "down-unexplained"
+                                                          : NULL;
+    if (is_unreachable(stack, role))
+        return "unreachable-unexplained";
     if (role == JOB || role == MIGRATE)
         return census_has_completed(stack, role) || s->withdrawn ||
                        str_equal(s->state, "canceled") || next_running(name, NULL)

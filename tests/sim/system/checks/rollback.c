@@ -4,6 +4,12 @@
 #include "tests/sim/system/guarantees.h"
 #include "tests/sim/system/releases.h"
 
+/* A hash of the definition that each release has had when it was last deployed. */
+static struct definition {
+    int64_t service_id;
+    uint64_t hash;
+} definitions[STACKS][SERVICES][RELEASES_MAX];
+
 /* The release of each service; 0: there is no such service. */
 struct lineup {
     int releases[SERVICES];
@@ -45,18 +51,54 @@ static bool is_one_deploy(int stack, const struct lineup *lineup, unsigned excep
         const struct stack_file *file = releases_file(stack, number);
         bool fits = file != NULL;
         for (int role = 0; role < SERVICES && fits; role++)
-            fits = !goes_back(role) || !lineup->releases[role] || except & 1U << role ||
-                   (file->services[role].present
-                        ? file->services[role].release == lineup->releases[role]
-                        : lineup->releases[role] < number);
+            fits =
+                !goes_back(role) || !lineup->releases[role] || except & 1U << role ||
+                (file->is_partial && role != file->selected && lineup->releases[role] <= number) ||
+                (file->services[role].present
+                     ? file->services[role].release == lineup->releases[role]
+                     : lineup->releases[role] < number);
         if (fits)
             return true;
     }
     return false;
 }
 
+/* It leaves out what a rollback keeps, and what depends on who has deployed from where. */
+static uint64_t hash_definition(const struct service_info *s)
+{
+    cleanup_buf struct buf data = BUF_INIT;
+    struct spec spec = s->spec; /* borrowed */
+    const size_t counts[] = {spec.mounts_n, spec.secrets_n, spec.configs_n};
+    spec.replicas = spec.restarts = 0;
+    spec.environment_n = spec.mounts_n = spec.secrets_n = spec.configs_n = spec.depends_on_n = 0;
+    spec.image_digest = spec.image_architectures = NULL;
+    spec.lifecycle = (struct lifecycle){0};
+    spec.restart.implicit = false;
+    spec.update.prefers_start_first = spec.rollback.prefers_start_first = false;
+    spec.update.failure = spec.rollback.failure = 0;
+    record_encode(&spec_type, &spec, &data);
+    return hash_bytes(hash_bytes(1, counts, sizeof(counts)), data.data, data.len);
+}
+
+/* This includes the rollbacks of single services, and automatic ones. */
+static void judge_definitions(void)
+{
+    FOR_EACH_SERVICE (stack, role) {
+        const struct service_info *s = census_service(stack, role);
+        const int release = census_release(stack, role);
+        struct definition *deployed = &definitions[stack][role][release];
+        if (s && !cause_rollback_target(s->cause))
+            *deployed = (struct definition){s->id, hash_definition(s)};
+        else if (s && deployed->service_id == s->id &&
+                 violates(CHECK_ROLLBACK_SPEC, deployed->hash == hash_definition(s), NULL))
+            violation("rollback-keeps-settings", "%s is back at release %d, but not as it was",
+                      s->name, release);
+    }
+}
+
 static void note_working_stacks(void)
 {
+    judge_definitions();
     for (int stack = 0; stack < STACKS; stack++) {
         const struct lineup now = lineup_now(stack);
         bool works = census_is_well(stack) && is_one_deploy(stack, &now, 0);
@@ -84,6 +126,11 @@ bool guarantees_have_updated(int stack, int role)
            census_release(stack, role) > undo[stack].first.releases[role];
 }
 
+bool guarantees_have_spared(int stack, int role, int64_t release)
+{
+    return undo[stack].was_spared[role][release];
+}
+
 static void on_undo_deploy(const struct stack_file *file, const struct step *step)
 {
     struct undo_state *u = &undo[file->stack];
@@ -91,7 +138,7 @@ static void on_undo_deploy(const struct stack_file *file, const struct step *ste
     for (int role = 0; role < SERVICES; role++)
         is_new |= goes_back(role) && file->services[role].present && u->worked.releases[role] &&
                   file->services[role].release > u->worked.releases[role];
-    u->target = is_new && !file->guess ? u->worked : (struct lineup){0};
+    u->target = is_new && !file->guess && !file->is_partial ? u->worked : (struct lineup){0};
     u->is_exact = u->deploys++ == 0 && step;
 }
 
