@@ -15,6 +15,7 @@
 struct progress {
     struct rollout_tally tally;
     int64_t starting;   /* tasks on their first way up */
+    int64_t stalled;    /* successors of a rollout that is held back, which may never take over */
     struct slot **todo; /* slots with a task to replace */
     size_t todo_n;
     int64_t steady_ms; /* when the first new task that serves counts as steady; 0: none serves */
@@ -91,6 +92,7 @@ static void survey_held(struct slots *slots, struct progress *progress, struct s
     if (slot->successor || slot->held) {
         const struct task *next = slot->successor ? slot->successor : slot->held;
         progress->tally.moving++;
+        progress->stalled += slots->held_back && !leaving;
         if (!task_is_outdated(slots_service(slots), next))
             supervise_count(&progress->tally, next, now_ms);
         return;
@@ -211,7 +213,7 @@ static void replace(struct slots *slots, const struct progress *progress, bool g
     int64_t parallelism = rollout_policy(slots_service(slots))->parallelism;
     int64_t limit = parallelism > 0 ? parallelism : 1;
     bool may = goes_on && may_roll(slots, progress);
-    int64_t left = limit - progress->tally.moving;
+    int64_t left = limit - (progress->tally.moving - progress->stalled);
     int64_t left_leaving = left - progress->starting;
     for (size_t i = 0; i < progress->todo_n && left > 0; i++) {
         struct slot *slot = progress->todo[i];

@@ -167,3 +167,38 @@ STAGED_RUN(a_service_says_what_a_drain_does_to_its_data)
     expect(lines(succeeds(N1, "inspect --json app.db"), "\"on_drain\": \"wait\""));
     expect(lines(succeeds(N1, "inspect --json app.web"), "\"on_drain\": \"move\""));
 }
+
+static void write_start_first(const char *does)
+{
+    compose("app",
+            "services: {web: {image: web, environment: {SERVICE: web, DOES: %s},"
+            " deploy: {replicas: 2, update_config: {order: start-first}}}}",
+            does);
+}
+
+/* The first replica keeps its old task, and beside it a successor that has failed. */
+static void drain_in_paused_rollout(int slot)
+{
+    form_cluster_of(3);
+    write_start_first("serve");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    write_start_first("fail");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    within(60, lines(succeeds(N1, "ls --format {rollout}"), "^paused$"));
+    const struct box *b = next_running("web", NULL);
+    while (!b->serves || b->slot != slot)
+        b = next_running("web", b);
+    programs_on_change = note_outage;
+    succeeds(N1, "node drain --timeout 60s n%d", b->machine + 1);
+    expect(serving("web") == 2 && !was_down);
+}
+
+STAGED_RUN(a_drain_moves_a_replica_that_a_paused_rollout_has_not_reached)
+{
+    drain_in_paused_rollout(2);
+}
+
+STAGED_RUN(a_drain_moves_the_replica_at_which_a_rollout_has_paused)
+{
+    drain_in_paused_rollout(1);
+}
