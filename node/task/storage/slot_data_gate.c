@@ -126,14 +126,22 @@ static bool is_restored(const struct agent_view *a, const struct slot_gate *gate
     return true;
 }
 
-/* An agent here of a task of the same slot that has run and is not removed yet. */
+/* If only the new image has a VOLUME, a start-first update keeps @old until its successor serves.
+ */
+static bool runs_without_volumes(const struct agent_view *old)
+{
+    return old->task.desired == DESIRED_RUN && !slot_gate_may_be_legacy(old) &&
+           !slot_gate_has_volumes(old);
+}
+
+/* An agent here of a task of the same slot that has run, and may still have its volumes. */
 static const struct agent_view *find_predecessor(const struct agent_view *a)
 {
     const struct agent_view *other = reconcile_agents(a->daemon->task->reconcile);
     for (; other; other = other->next)
         if (other != a && other->phase != AGENT_GONE && other->run > 0 &&
             other->task.slot == a->task.slot && str_equal(other->task.stack, a->task.stack) &&
-            str_equal(other->task.service, a->task.service))
+            str_equal(other->task.service, a->task.service) && !runs_without_volumes(other))
             return other;
     return NULL;
 }

@@ -424,3 +424,25 @@ STAGED_RUN(slot_volumes_of_a_stopped_task_are_restored_before_the_command_return
     succeeds(machine_of(path), "volume restore %s /server/data.tar", strrchr(path, '/') + 1);
     expect(file_exists(rows));
 }
+
+static void deploy_start_first(const char *tag)
+{
+    compose("app",
+            "services: {web: {image: 'web:%s', environment: {SERVICE: web},"
+            " deploy: {update_config: {order: start-first}}}}",
+            tag);
+    succeeds(N1, "deploy --timeout 60s -f app/compose.yaml");
+    within(10, running("web") == 1);
+}
+
+/* The scheduler cannot know of that volume, so it waits for the new task to serve. */
+STAGED_RUN(a_start_first_update_ends_although_its_image_adds_a_volume)
+{
+    form_cluster_of(3);
+    deploy_start_first("1");
+    deploy_start_first("2" WITH_VOLUME);
+    expect(lines(succeeds(N1, "volume ls"), "_app.web.1.cache"));
+    deploy_start_first("3" WITH_VOLUME);
+    deploy_start_first("4");
+    deploy_start_first("5" WITH_VOLUME);
+}
