@@ -215,12 +215,12 @@ static void end_crashes(const struct step *s)
 
 static void begin_load(const struct step *s)
 {
-    programs_load(s->about.stack, APP, true);
+    programs_load(s->about.stack, s->about.service, true);
 }
 
 static void end_load(const struct step *s)
 {
-    programs_load(s->about.stack, APP, false);
+    programs_load(s->about.stack, s->about.service, false);
 }
 
 static void stay_away(const struct step *s)
@@ -275,7 +275,9 @@ const struct action faults[] = {
     ROW(ONLY_SIMULATED, "some calls to the machine fail", failing_begins, failing_ends),
     {.group = MANAGING,
      .effects = ONLY_SIMULATED,
-     .text = "<stack>.app is under load",
+     .text = "<service> is under load",
+     .needs = RUNNING,
+     .feature = "autoscale:",
      .begin = begin_load,
      .end = end_load},
     {.group = MANAGING, .text = "nobody does anything for a while", .begin = stay_away},

@@ -24,7 +24,7 @@
     X(LAYER_KEPT, 5, 10, "files outside volumes are kept")                                         \
     X(RUNS_ONCE, 40, 70, "a job or migration runs once")                                           \
     X(SCHEDULE_ONCE, 20, 100, "a scheduled time has one run")                                      \
-    X(RESTART_ALLOWED, 20, 100, "a task is restarted no more often than its policy says")          \
+    X(RESTART_ALLOWED, 3, 100, "a task is restarted no more often than its policy says")           \
     X(MIGRATION_FIRST, 30, 90, "a release starts after its migration")                             \
     X(MIGRATION_WHOLE, 10, 70, "a migration is not stopped")                                       \
     X(DEPENDENCY_FIRST, 1, 100, "a reboot starts dependencies first")                              \

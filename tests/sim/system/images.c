@@ -124,7 +124,8 @@ static int fetch_files_from(int machine, struct runtime *rt, const char *digest,
     cleanup_buf struct buf data = BUF_INIT;
     size_t blobs_n = 0;
     const struct wire *wire = &world->machines[machine].wires[me->machine];
-    if (!wire->connected || wire->cut || read_blob_of(machine, rt, digest, &data) < 0)
+    const bool is_in_reach = machine == me->machine || (wire->connected && !wire->cut);
+    if (!is_in_reach || read_blob_of(machine, rt, digest, &data) < 0)
         return ERR_NOTFOUND;
     check(image_manifest_parse(data.data, data.len, manifest, err) == 0);
     LIST_ADD(blobs) = (struct image_blob){.size = (int64_t)data.len};

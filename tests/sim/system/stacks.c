@@ -88,7 +88,7 @@ static const struct feature_row {
     {30, 0, SERVICE, "pre_start: [{command: [prepare]}]", NULL},
     {25, 0, SERVICE, "post_start: [{command: [hook]}]", NULL},
     {25, 0, SERVICE, "pre_stop: [{command: [hook]}]", NULL},
-    {15, STATELESS, SERVICE, "working_dir: /cache", NULL}, /* which is a VOLUME of its image */
+    {15, STATELESS, SERVICE, IMAGE_VOLUME " /cache", NULL},
     {10, ADMIN, SERVICE, "devices: [/dev/null:/dev/stick]", NULL},
     {35, 0, SERVICE, "configs: [settings]", "configs: {settings: {content: release <n>}}"},
     {35, 0, SERVICE, "secrets: [password]",
@@ -328,8 +328,8 @@ static void write_service(const struct stack_file *file, int role, struct buf *o
     const struct service_file *s = &file->services[role];
     struct draft d = {.values = {.stack = file->stack, .service = role, .number = s->release}};
     add(&d, SERVICE,
-        service_file_has(s, "working_dir:") ? "image: example/<name>:<n>" WITH_VOLUME
-                                            : "image: example/<name>:<n>");
+        service_file_has(s, IMAGE_VOLUME) ? "image: example/<name>:<n>" WITH_VOLUME
+                                          : "image: example/<name>:<n>");
     add_environment(&d, s, role);
     add_storage(&d, s->storage);
     add_role(&d, s, role);

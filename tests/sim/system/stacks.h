@@ -56,7 +56,8 @@ enum feature {
     GLOBAL
 };
 
-#define RENAMED "-new"
+#define RENAMED      "-new"
+#define IMAGE_VOLUME "working_dir:" /* the feature that comes with a VOLUME in the image */
 
 #define FEATURE(feature) (UINT64_C(1) << (feature))
 

@@ -249,6 +249,10 @@ static void draw_fault(struct author *a, struct step *step)
     if (a->theme->is_calm && step->action->effects & OUTAGE)
         step->lasts_ms = lasts_ms[below(a, 4)];
     step->endures = chance(a, 70);
+    if (str_equal(step->action->feature, "autoscale:")) { /* until the service has grown */
+        step->lasts_ms = 12000;
+        step->endures = true;
+    }
     if (step->action->group == FAULTS && strstr(step->action->text, "<node>") &&
         !step->action->needs)
         step->needs = ONE_OF(a, victims) | (chance(a, 70) ? NO_OUTAGE : 0);
@@ -331,7 +335,7 @@ static const struct action *draw_action(struct author *a)
     if (a->theme->actions[0] && chance(a, THEME_PERCENT))
         return find_action(a, ONE_LISTED(a, a->theme->actions), NULL);
     if (a->files[a->stack].services[APP].features & FEATURE(AUTOSCALES) && chance(a, 12))
-        return find_action(a, "<stack>.app is under load", NULL);
+        return find_action(a, "<service> is under load", NULL);
     for (;;) {
         const int group = below(a, GROUPS);
         if (a->actions_n[group] > 0 && chance(a, weights[group]))
@@ -479,7 +483,7 @@ static void add_random_step(struct author *a)
     check(action);
     if (action->storage && !has_storage(a, action->storage))
         return;
-    if (action->begin && action->needs && chance(a, 50))
+    if (action->group == FAULTS && action->needs && chance(a, 50))
         add_step(a, &settling);
     const bool is_prepared = prepare_for(a, action);
     struct step *step = add_step(a, action);

@@ -14,15 +14,17 @@
 #define SHUTDOWN  "<node> is shut down"
 #define BLACKOUT  "all nodes lose power"
 #define RUN_JOB   "job run <", "job run --"
+#define LOAD      "<service> is under load"
 #define IDLE      "nobody does anything"
 #define DEAF_TASK "stop_grace_period:"
 
+/* clang-format off */
 static const struct theme themes[] = {
     {.name = "rollbacks",
      .actions = {DEPLOY, DEPLOY, DEPLOY, DEPLOY, DEPLOY, DEPLOY, "rollback", "rollback <stack>",
                  "rollback <stack>", "restart", SCALE, "service rollout", DRAIN, POWER_CUT,
                  "secret update", "browser deploy", "rm <stack>"},
-     .features = {"secrets:", "order: start-first", "working_dir:"},
+     .features = {"secrets:", "order: start-first", IMAGE_VOLUME},
      .storage = {NAMED, ANONYMOUS},
      .defect_percent = 15},
     {.name = "moves",
@@ -36,7 +38,7 @@ static const struct theme themes[] = {
                  "cluster quota set <stack> cpus", "cluster quota set --token", "scale -d",
                  "scale -d", SCALE, SCALE, "browser service.scale", "stop <service>",
                  "stop <service>", "start", DEPLOY, DEPLOY, "rollback", "job run <", "tenant-calls",
-                 "<stack>.app is under load", "git add"},
+                 "tenant-calls", LOAD, LOAD, "git add"},
      .features = {"resources: {limits", "autoscale:", "secrets:"},
      .storage = {NAMED},
      .roles = ROLE(WORKER),
@@ -109,35 +111,14 @@ static const struct theme themes[] = {
      .storage = {NAMED},
      .roles = ROLE(JOB),
      .defect_percent = 30},
-    {.name = "quiet hours",
-     .actions = {DAEMON,
-                 DAEMON,
-                 DAEMON,
-                 CUT_OFF,
-                 "nothing from",
-                 POWER_CUT,
-                 "node pause",
-                 "node activate",
-                 "node label",
-                 "backup now",
-                 "backup now",
-                 "the clock of",
-                 "<stack>.app is under load",
-                 "the registry",
-                 "some calls",
-                 "cluster key rotate",
-                 "cluster set",
-                 IDLE,
-                 "the disk of <node> is",
-                 "another program",
-                 "volume move",
-                 "cluster quota set <stack> memory",
-                 DEPLOY,
-                 DRAIN},
-     .features = {"single:", "rebalance: true", "liveness:", "sleep:", "ports:"},
-     .storage = {NAMED, NAMED, SHARED, ANONYMOUS},
-     .copies_percent = 35,
-     .is_calm = true},
+    {.name = "unasked stops",
+     .actions = {DAEMON, DAEMON, DAEMON, DAEMON, CUT_OFF, CUT_OFF, CUT_OFF, "nothing from",
+                 POWER_CUT, DRAIN, "backup now", "backup now", "the clock of", LOAD, LOAD,
+                 "some calls", IDLE, IDLE, "the disk of <node> is", "volume move", SCALE, DEPLOY},
+     .features = {"rebalance: true", "liveness:", "ports:", "autoscale:"},
+     .storage = {NAMED},
+     .roles = ROLE(WORKER),
+     .copies_percent = 35},
     {.name = "file servers",
      .actions = {"the single", "the single", CUT_OFF, "nothing from", DAEMON, POWER_CUT, SHUTDOWN,
                  DRAIN, "service move", "service move", RESTART, DEPLOY, DEPLOY,
@@ -176,6 +157,7 @@ static const struct theme themes[] = {
      .is_calm = true},
     {.name = "anything"},
 };
+/* clang-format on */
 
 const struct theme *theme_of(uint64_t seed)
 {

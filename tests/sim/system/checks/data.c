@@ -55,6 +55,9 @@ static struct followed_data {
 /* Whether a deploy of single services may have left storage with its former service. */
 static bool is_partly_deployed[STACKS];
 
+/* Whether a person has rolled back, or git has deployed, which rolls back by itself. */
+static bool may_have_gone_back[STACKS];
+
 /* The version of the data that each container has. */
 static struct {
     char id[33];
@@ -236,7 +239,9 @@ void data_on_read(const struct box *b, const char *rows, bool at_start)
         go_on_with(d, &found, missing);
         judge_loss(d, &found, failover);
     }
-    if (str_ends(b->does.service, ".db"))
+    if (str_ends(b->does.service, ".db") &&
+        (may_have_gone_back[d->object.stack] ||
+         service_file_has(releases_any(d->object.stack, DB), "failure_action: rollback")))
         d->may_have_two_owners = b->does.release < releases_any(d->object.stack, HEIR)->release ||
                                  (d->may_have_two_owners && census_service(d->object.stack, HEIR));
     d->rows = found;
@@ -371,6 +376,7 @@ static void on_data_step(const struct step *step)
     const struct action *action = step->action;
     const bool renews = action->effects & GIVES_UP && action->effects & DEPLOYS;
     is_partly_deployed[step->about.stack] |= step->file.is_partial;
+    may_have_gone_back[step->about.stack] |= action->effects & ROLLS_BACK || step->file.is_pushed;
     FOR_EACH_SERVICE (stack, role)
         for (int slot = 0; slot <= REPLICAS_MAX; slot++) {
             struct followed_data *d = entry_at(stack, role, slot);

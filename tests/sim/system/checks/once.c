@@ -130,7 +130,8 @@ static void note_failure(int stack, int role)
          later++)
         if (h->tasks[later] > 0 && releases_service(stack, role, later)->defect != WORKS)
             h->failed_release = later;
-    if (has_failed && releases_service(stack, role, release)->storage)
+    const struct service_file *file = releases_service(stack, role, release);
+    if (has_failed && (file->storage || service_file_has(releases_any(stack, role), IMAGE_VOLUME)))
         permit_grant(PERMIT_KEPT_REVISION, OF_SERVICE(stack, role), NULL);
 }
 

@@ -7,7 +7,7 @@
 
 enum {
     SETTLING_MAX_MS = 5000,
-    RESERVATIONS_MAX = 2 * NODES, /* of stacks.c, for which the nodes have memory */
+    RESERVATIONS_MAX = 2, /* of stacks.c, for which a node has memory */
 };
 
 /* The plan that came just before the deploy of @step, and the cluster before that. */
@@ -107,14 +107,21 @@ static void judge_service_plan(const char *name, bool scales, const struct permi
         violation("deploy-differs-from-plan", "the plan does not say '%s %s'", done, name);
 }
 
-/* True if a new task may have to wait for the memory of one that stops. */
+/* True if a new task may have to wait for the place of one that stops. */
 static bool are_nodes_full(const struct service_list_reply *list)
 {
-    int64_t reservations = 0;
-    for (size_t i = 0; i < list->services_n; i++)
-        if (list->services[i].spec.reservations.memory_bytes > 0)
-            reservations += list->services[i].replicas;
-    return 2 * reservations > RESERVATIONS_MAX;
+    int64_t reservations = 0, nodes = 0;
+    bool avoids_node = false;
+    for (size_t i = 0; i < census.nodes.nodes_n; i++)
+        nodes += str_equal(census.nodes.nodes[i].availability, "active");
+    for (size_t i = 0; i < list->services_n; i++) {
+        const struct service_info *s = &list->services[i];
+        if (s->spec.max_per_node > 0 && s->replicas > 1)
+            return true;
+        reservations += s->spec.reservations.memory_bytes > 0 ? s->replicas : 0;
+        avoids_node |= s->spec.constraints_n > 0;
+    }
+    return reservations > 0 && 2 * reservations > RESERVATIONS_MAX * (nodes - avoids_node);
 }
 
 static bool places_at_once(const struct stack_file *file)
@@ -155,7 +162,7 @@ static void judge_ended_tasks(int stack, const struct permit *permit)
         for (size_t i = 0; i < census.tasks.tasks_n; i++)
             has_slot |= str_equal(census.tasks.tasks[i].name, t->name) &&
                         !str_equal(census.tasks.tasks[i].desired, "end");
-        if (s && str_equal(s->stack, stack_names[stack]) && planned.converted == ANY &&
+        if (s && str_equal(s->stack, stack_names[stack]) && !strstr(planned.output, ":convert:") &&
             s->spec.mode == MODE_REPLICATED && s->spec.autoscale.max == 0 && !s->spec.sidecar &&
             str_equal(t->state, "running") &&
             violates(CHECK_AS_PLANNED, has_slot == !find_item("stop", t->name), permit))
@@ -211,14 +218,15 @@ static void judge_plan(const struct user_command *c)
         if (role == planned.converted && violates(CHECK_AS_PLANNED, find_item("convert", volume),
                                                   permit_unless(planned.is_alone, stack, role)))
             violation("deploy-differs-from-plan", "the plan does not say 'convert %s'", volume);
+        const bool is_converted = find_item("convert", volume);
         const bool scales =
             releases_any(stack, role == SIDECAR ? APP : role)->features & FEATURE(AUTOSCALES);
         judge_service_plan(role_title(stack, role), scales,
                            permit_unless(planned.is_alone, stack, role));
         judge_service_plan(renamed, scales, permit_unless(planned.is_alone, stack, role));
         for (const struct task_info *t = NULL; role != JOB && (t = census_task(stack, role, t));)
-            if (str_equal(t->desired, "run") && census_service(stack, role) &&
-                role != planned.converted && t->revision == census_service(stack, role)->revision)
+            if (str_equal(t->desired, "run") && census_service(stack, role) && !is_converted &&
+                t->revision == census_service(stack, role)->revision)
                 judge_task_plan(t, role, permit_unless(is_certain && !scales, stack, role));
     }
 }

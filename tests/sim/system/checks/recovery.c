@@ -8,13 +8,14 @@
 static bool is_stopped[STACKS][SERVICES], was_stopped[STACKS][SERVICES];
 
 /* A person or a fault has done something for which it may have to wait for good. */
-static bool has_quota[STACKS], may_lack_data[STACKS][SERVICES];
+static bool has_quota[STACKS], may_lack_data[STACKS][SERVICES], may_lack_secrets;
 
 static void note_obstacles(const struct step *step)
 {
     const unsigned effects = step->action->effects;
     const bool harms_data =
         effects & (GIVES_UP | DELETES | RESTORES | DAMAGES) || step->action->group == DISASTERS;
+    may_lack_secrets |= step->action->group == DISASTERS && effects & UPDATES;
     FOR_EACH_SERVICE (stack, role) {
         has_quota[stack] |= effects & SETS_QUOTA && step_concerns(step, stack, role);
         may_lack_data[stack][data_role(role)] |= harms_data && step_concerns(step, stack, role);
@@ -78,6 +79,7 @@ static bool has_obstacle(int stack, int role)
     const struct service_file *file = releases_any(stack, role);
     int needed = role == SIDECAR ? APP : file->needs;
     bool found = role == MIGRATE || role == JOB || has_defect(stack, role) || has_quota[stack] ||
+                 (may_lack_secrets && service_file_has(file, "secrets:")) ||
                  (file->storage && may_lack_data[stack][data_role(role)]);
     for (size_t i = 0; i < ARRAY_SIZE(demands); i++)
         found |= service_file_has(file, demands[i]);

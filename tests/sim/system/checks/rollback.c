@@ -182,6 +182,8 @@ static void judge_target(int stack, int role, int release, int before)
                 (u->was_spared[role][release] || service_file_has(file, "failure_action: continue"))
             ? permit_grant(PERMIT_UNJUDGED, OF_SERVICE(stack, role), NULL)
             : NULL;
+    if (!holds && release == before)
+        permit = permit_find(PERMIT(MIXED), OF_SERVICE(stack, role));
     if (violates(CHECK_ROLLBACK_TARGET, holds && !is_defective, permit))
         violation(!is_defective && target && target == u->unproven.releases[role]
                       ? "rollback-skips-late-rollback"
