@@ -612,6 +612,18 @@ static bool has_become_needed(const struct slots *slots, const struct slot *slot
            !another_serves(slots->planner, slots->service, old);
 }
 
+/* Work that runs once can still start after its move has begun. Its successor would repeat it. */
+static bool has_finished(const struct slots *slots, const struct slot *slot)
+{
+    const struct view *view = slots->planner->view;
+    const struct service *service = slots_service(slots);
+    const struct task *old = slot->task;
+    return task_is_terminal(old->state) && slot->held->revision == old->revision &&
+           (old->state == TASK_COMPLETE ||
+            service_runs_once(service, lookup_spec(&slots->planner->lookup, service, old),
+                              view->services, view->services_n));
+}
+
 static void hand_over(struct slots *slots, struct slot *slot)
 {
     const struct task *held = slot->held;
@@ -632,6 +644,9 @@ void replace_hand_over(struct slots *slots)
         if (slot->state == SLOT_HELD && slot->successor && task_is_healthy(slot->successor) &&
             !task_listens_like(slot->successor, slot->task))
             note_unready(slots, slot, "it does not listen on its ports yet", false);
+        if (slot->state == SLOT_HELD && slot->held && has_finished(slots, slot))
+            planner_end(slots->planner, slots_service(slots), steal(&slot->held),
+                        "no longer needed as a replacement");
         if (slot->state != SLOT_HELD || !slot->held ||
             (slots->held_back && !slots_is_leaving(slots, slot->task, slot->node)))
             continue;

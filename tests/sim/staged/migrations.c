@@ -623,3 +623,35 @@ STAGED_RUN(a_migration_that_failed_after_a_long_run_has_not_worked)
     succeeds(N1, "restart app.migrate");
     expect(lines(succeeds(N1, "history app.migrate"), "^2 .* unfinished "));
 }
+
+/* The drain begins to replace a task that then starts after all. */
+static void drain_before_migration_starts(const char *does)
+{
+    form_cluster_of(3);
+    write_stack(1, AS_SERVICE, does, "");
+    world->registry_away = true;
+    succeeds(N1, "node pause n1");
+    succeeds(N1, "node pause n3");
+    succeeds(N1, "deploy -d -f app/compose.yaml");
+    succeeds(N1, "node activate n3");
+    world->machines[N3].disk_full = true;
+    wherry(N1, "node drain --timeout 2s n2");
+    expect(lines(succeeds(N1, "ps -a app.migrate --format {desired}"), "^ready$"));
+    world->registry_away = false;
+    within(60, migrations[1] == 1);
+    expect(next_running("migrate", NULL)->machine == N2);
+    world->machines[N3].disk_full = false;
+    pass_time(MIGRATION_MS + 2 * CALM_MS);
+    expect(migrations[1] == 1 && serving("web") == !*does);
+    expect(!lines(succeeds(N1, "ps -a app.migrate --format {desired}"), "^ready$"));
+}
+
+STAGED_RUN(a_migration_that_completes_during_a_drain_does_not_run_on_the_next_node)
+{
+    drain_before_migration_starts("");
+}
+
+STAGED_RUN(a_migration_that_fails_during_a_drain_does_not_run_on_the_next_node)
+{
+    drain_before_migration_starts("fail");
+}
