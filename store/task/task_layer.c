@@ -45,7 +45,8 @@ bool task_layer_is_kept(const struct task *task, const struct spec *spec,
         return true;
     if (service->removed || (new->mode == MODE_REPLICATED && task->slot > new->replicas))
         return false;
-    return !recreates(spec, new) || gains_storage(spec, new);
+    /* An outdated task of a stopped service is not being updated: its rollout may be paused. */
+    return service->stopped || !recreates(spec, new) || gains_storage(spec, new);
 }
 
 bool task_layer_restart_deletes(struct store *store, const char *stack)

@@ -162,3 +162,16 @@ STAGED_RUN(layer_data_cancels_a_rebalancing_that_has_begun)
 {
     write_around_rebalancing(true);
 }
+
+STAGED_RUN(layer_data_is_kept_by_a_stop_while_a_rollout_is_paused)
+{
+    begin_on_n3();
+    save_flows();
+    compose("app", "services: {red: {image: red:2, environment: {SERVICE: red, DOES: fail},"
+                   " deploy: {update_config: {order: start-first}}}}");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    within(60, lines(succeeds(N1, "ls --format {rollout}"), "^paused$"));
+    expect(serving("red") == 1);
+    succeeds(N1, "stop app");
+    within(30, has_flows(N3, KEPT));
+}
