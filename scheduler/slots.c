@@ -4,6 +4,7 @@
 #include "scheduler/failover/patience.h"
 #include "scheduler/failover/single.h"
 #include "scheduler/placement/companion.h"
+#include "scheduler/rollout/depends.h"
 #include "scheduler/rollout/replace_task.h"
 #include "scheduler/rollout/supervise.h"
 #include "scheduler/storage/slot_volume_node.h"
@@ -433,6 +434,21 @@ static void explain_no_node(struct slots *slots)
     }
 }
 
+/* Keep the slots that are to get a task from getting it while a former writer has a lease. */
+static void await_former_writer(struct slots *slots)
+{
+    const struct service *former = writers_find_lease(slots->planner, slots_service(slots));
+    char waits_for[WAITS_FOR_BYTES];
+    for (struct slot *slot = slots->list; former && slot < slots->list + slots->n; slot++) {
+        if (!slot->wanted || (slot->task && is_current(slots, slot->task)))
+            continue;
+        snprintf(waits_for, sizeof(waits_for), "the lease of %.63s.%.63s to expire", former->stack,
+                 former->name);
+        slots_note_wait(slots, slot, waits_for);
+        slot->blocked = true;
+    }
+}
+
 void slots_init(struct slots *slots, struct planner *planner, const struct service_tasks *service,
                 struct placement *placement)
 {
@@ -446,6 +462,7 @@ void slots_init(struct slots *slots, struct planner *planner, const struct servi
     slots->held_back = rollout_is_held_back(slots);
     for (size_t i = 0; i < service->n; i++)
         sort_task(slots, service->tasks[i]);
+    await_former_writer(slots);
     for (size_t i = 0; i < slots->n; i++) {
         struct slot *slot = &slots->list[i];
         judge(slots, slot, slots_are_nodes(slots) ? &planner->view->nodes[i] : NULL);

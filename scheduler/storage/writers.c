@@ -2,6 +2,7 @@
 #include "scheduler/storage/writers.h"
 
 #include "base/base.h"
+#include "scheduler/failover/single.h"
 #include "store/storage/storage.h"
 
 bool writers_evict(const struct lookup *lookup, const struct service *service,
@@ -47,4 +48,39 @@ struct write_answer writers_ask(const struct view *view, const struct data_index
         }
     }
     return write_rule_ask(index, &claim, others, n);
+}
+
+/* Only the leader's view has outages, which include those of removed nodes. */
+static bool has_lost_node(const struct view *view)
+{
+    for (size_t i = 0; i < view->nodes_n; i++)
+        if (view->nodes[i].status != NODE_UP)
+            return true;
+    return view->outages_n > 0;
+}
+
+const struct service *writers_find_lease(struct planner *planner, const struct service *service)
+{
+    const struct lookup *lookup = &planner->lookup;
+    const struct view *view = planner->view;
+    const struct task next = {.service_id = service->id,
+                              .stack = service->stack, /* borrowed, like the next */
+                              .service = service->name,
+                              .slot = 1,
+                              .revision = service->revision};
+    const struct write_claim claim = claim_in(view, service, &next);
+    if (!spec_writes_storage(&service->spec) || !has_lost_node(view))
+        return NULL;
+    for (const struct service_tasks *other = lookup->services;
+         other < lookup->services + view->services_n; other++)
+        for (size_t i = 0; i < other->n && other->service->stack_id == service->stack_id; i++) {
+            if (!single_holds(planner, other->service, other->tasks[i]))
+                continue;
+            struct task theirs = *other->tasks[i]; /* shallow */
+            theirs.state = TASK_RUNNING;           /* whatever its node has last reported */
+            const struct write_claim held = claim_in(view, other->service, &theirs);
+            if (write_rule_follows(lookup->data, &claim, &held))
+                return other->service;
+        }
+    return NULL;
 }

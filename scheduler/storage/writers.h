@@ -6,7 +6,7 @@
 #ifndef WHERRY_SCHEDULER_STORAGE_WRITERS_H
 #define WHERRY_SCHEDULER_STORAGE_WRITERS_H
 
-#include "scheduler/lookup.h"
+#include "scheduler/planner.h"
 #include "store/storage/write_rule.h"
 
 /* Return true if @task of @service must end because its data is elsewhere or on its way there, and
@@ -20,5 +20,10 @@ bool writers_evict(const struct lookup *lookup, const struct service *service,
 struct write_answer writers_ask(const struct view *view, const struct data_index *index,
                                 const struct service *service, const struct task *task,
                                 enum task_state state);
+
+/* Return a service of the same stack whose storage has passed to @service, and which has a single
+ * task that may still be running on a lost node. Return NULL if there is none. A node's gate cannot
+ * wait for that task, because only the leader knows when its lease expires. */
+const struct service *writers_find_lease(struct planner *planner, const struct service *service);
 
 #endif

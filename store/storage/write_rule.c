@@ -212,6 +212,16 @@ struct write_answer write_rule_ask(const struct data_index *index, const struct 
     return ask_rule(index, volume_finder_of_index(index), claim, others, others_n);
 }
 
+bool write_rule_follows(const struct data_index *index, const struct write_claim *claim,
+                        const struct write_claim *other)
+{
+    struct write_answer answer = {0};
+    cleanup_datasets struct datasets data =
+        datasets_of(index, claim->service, claim->spec, claim->task->slot);
+    check_other_service(volume_finder_of_index(index), &data, claim, other, &answer);
+    return answer.refusal != WRITE_ALLOWED;
+}
+
 struct write_answer write_rule_ask_store(struct store *store, const struct write_claim *claim,
                                          const struct write_claim *others, size_t others_n)
 {

@@ -50,6 +50,11 @@ struct write_answer write_rule_ask(const struct data_index *index, const struct 
 struct write_answer write_rule_ask_store(struct store *store, const struct write_claim *claim,
                                          const struct write_claim *others, size_t others_n);
 
+/* The part of the rule about a task of another service. Returns true if @claim may not write while
+ * @other may be running. Pure. */
+bool write_rule_follows(const struct data_index *index, const struct write_claim *claim,
+                        const struct write_claim *other);
+
 /* The part of the rule about one named @volume, for a writer on @node_id. Pure. */
 enum write_refusal write_rule_of_volume(const struct volume *volume, int64_t node_id);
 

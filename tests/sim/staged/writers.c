@@ -208,3 +208,32 @@ STAGED_RUN(writers_a_move_succeeds_although_its_service_is_removed_meanwhile)
     succeeds(N1, DEPLOY " --prune");
     expect(wherry_await(move)->status == 0);
 }
+
+static void expect_one_of_both(void)
+{
+    expect(running("db") <= 1);
+}
+
+static void deploy_single(const char *name)
+{
+    compose("shop",
+            "volumes: {data: {" NFS "}}\nservices: {%s: {" MOUNT "image: db,"
+            " environment: {SERVICE: db}, x-wherry: {single: true}}}",
+            name);
+    succeeds(N1, DEPLOY " --prune --detach");
+}
+
+STAGED_RUN(writers_a_renamed_single_service_waits_for_the_lease_of_its_old_task)
+{
+    form_cluster_of(3);
+    succeeds(N1, "node pause n1");
+    deploy_single("old");
+    within(30, serving("db") == 1);
+    const int lost = next_running("db", NULL)->machine;
+    programs_on_change = expect_one_of_both;
+    wires_cut_off(lost, true);
+    within(10, lines(wherry(N1, "node ls --format {status}")->output, "^down$"));
+    deploy_single("new");
+    expect(lines(wherry(N1, "why shop.new")->output, "the lease of shop.old to expire"));
+    within(60, serving("db") == 1 && next_running("db", NULL)->machine != lost);
+}
