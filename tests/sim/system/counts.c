@@ -62,7 +62,7 @@ bool counts_report(const struct counts *c, bool all)
     ok &= report_count("lossy", c->lossy_cuts, c->faults,
                        (struct floor){"power cuts that dropped writes", 5, 0}, all);
     ok &= report_count("struck", c->crash_points, c->faults,
-                       (struct floor){"faults at a crash point", 20, 0}, all);
+                       (struct floor){"faults at a crash point", 10, 0}, all);
     for (size_t i = 0; i < CHECK_KINDS; i++)
         ok &= report_count("judged", c->judged[i], c->judged[i] + c->excused[i], checks[i], all);
     for (size_t i = 0; i < PERMIT_KINDS && all; i++)

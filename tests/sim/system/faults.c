@@ -258,6 +258,8 @@ const struct action faults[] = {
         fail_in_turn, start_again, .needs = TWO_COPIES | ITS_NODE | NO_OUTAGE),
     ROW(OUTAGE, "the single <service> is cut off with <node>", cut_off, reconnect,
         .needs = RUNNING | ITS_NODE | NO_OUTAGE, .storage = SHARED, .feature = "single:"),
+    ROW(OUTAGE, "a task of <service> is cut off with <node>", cut_off, reconnect,
+        .needs = MOVABLE | RUNNING | ITS_NODE | NO_OUTAGE),
     ROW(OUTAGE, "the job <service> is cut off with <node>", cut_off, reconnect,
         .needs = A_JOB | RUNNING | ITS_NODE | NO_OUTAGE, .after = {"job run --detach"}),
     ROW(OUTAGE, "the restore of <volume> is cut off with <node>", cut_off, reconnect,

@@ -113,10 +113,12 @@ static unsigned node_offers(const struct placeholders *at)
            IF(volume && census_machine(volume->copies.second_node) == at->node, THE_SECOND_COPY);
 }
 
-/* More replicas would share their storage, because they were asked to. */
+/* More replicas would share their storage or repeat a run, because they were asked to. */
 static bool is_allowed_number(const struct action *action, const struct placeholders *at)
 {
     const enum storage_kind storage = releases_any(at->stack, data_role(at->service))->storage;
+    if (action->needs & SCALABLE && (at->service == MIGRATE || at->service == JOB))
+        return false;
     return !(action->needs & SCALABLE) || at->number <= 1 ||
            (at->service != HEIR && (!storage || storage_is_per_slot(storage)));
 }

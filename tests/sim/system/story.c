@@ -241,7 +241,7 @@ static void draw_fault(struct author *a, struct step *step)
     static const int long_ms[] = {35000, 35000, 70000, 70000, 70000, 70000, FAULT_MAX_MS};
     static const unsigned victims[] = {0, ITS_NODE, ITS_NODE, ITS_NODE, THE_LEADER};
     step->lasts_ms =
-        chance(a, a->theme->long_percent ?: 5) ? ONE_OF(a, long_ms) : ONE_OF(a, lasts_ms);
+        chance(a, a->theme->long_percent ?: 7) ? ONE_OF(a, long_ms) : ONE_OF(a, lasts_ms);
     if (step->action->storage && step->action->effects & OUTAGE && chance(a, 50))
         step->lasts_ms = 23000; /* longer than a lease or a request */
     if (step->action->needs & A_JOB && chance(a, 50))
@@ -249,7 +249,8 @@ static void draw_fault(struct author *a, struct step *step)
     if (a->theme->is_calm && step->action->effects & OUTAGE)
         step->lasts_ms = lasts_ms[below(a, 4)];
     step->endures = chance(a, 70);
-    if (str_equal(step->action->feature, "autoscale:")) { /* until the service has grown */
+    /* Until another task serves, so that the first one is stopped afterwards. */
+    if (step->action->needs & MOVABLE || str_equal(step->action->feature, "autoscale:")) {
         step->lasts_ms = 12000;
         step->endures = true;
     }

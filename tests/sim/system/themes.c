@@ -14,6 +14,7 @@
 #define SHUTDOWN  "<node> is shut down"
 #define BLACKOUT  "all nodes lose power"
 #define RUN_JOB   "job run <", "job run --"
+#define LOST_TASK "a task of"
 #define LOAD      "<service> is under load"
 #define IDLE      "nobody does anything"
 #define DEAF_TASK "stop_grace_period:"
@@ -112,8 +113,8 @@ static const struct theme themes[] = {
      .roles = ROLE(JOB),
      .defect_percent = 30},
     {.name = "unasked stops",
-     .actions = {DAEMON, DAEMON, DAEMON, DAEMON, CUT_OFF, CUT_OFF, CUT_OFF, "nothing from",
-                 POWER_CUT, DRAIN, "backup now", "backup now", "the clock of", LOAD, LOAD,
+     .actions = {DAEMON, DAEMON, DAEMON, LOST_TASK, LOST_TASK, LOST_TASK, LOST_TASK, CUT_OFF,
+                 "nothing from", DRAIN, "backup now", "backup now", "the clock of", LOAD, LOAD,
                  "some calls", IDLE, IDLE, "the disk of <node> is", "volume move", SCALE, DEPLOY},
      .features = {"rebalance: true", "liveness:", "ports:", "autoscale:"},
      .storage = {NAMED},
@@ -134,7 +135,7 @@ static const struct theme themes[] = {
      .roles = ROLE(DB)},
     {.name = "failures",
      .actions = {DEPLOY, DEPLOY, DEPLOY, "<service> keeps crashing", "<service>, which", "scale -d",
-                 DRAIN, POWER_CUT, POWER_CUT, CUT_OFF, DAEMON, BLACKOUT, "service move",
+                 DRAIN, POWER_CUT, POWER_CUT, LOST_TASK, DAEMON, BLACKOUT, "service move",
                  "service kill", "service rollout", "the registry", "some calls", "node label"},
      .features = {"restart_policy:", "constraints:", "healthcheck:", "order: start-first"},
      .storage = {NAMED, ANONYMOUS},

@@ -93,7 +93,8 @@ static void on_run_step(const struct step *step)
         if (!step_concerns(step, stack, role))
             continue;
         /* A deploy that is under way may create a removed one again. */
-        const unsigned renews = guarantees_are_alone(stack) ? 0 : REMOVES;
+        const unsigned renews = (guarantees_are_alone(stack) ? 0 : REMOVES) |
+                                (step_names_service(step) ? ROLLS_BACK | RETRIES : 0);
         if ((role == MIGRATE && effects & (MIGRATES | renews)) ||
             (role == JOB && effects & (RUNS_JOB | renews)))
             permit_run(stack, role, step);
