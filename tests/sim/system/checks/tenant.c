@@ -74,7 +74,9 @@ static void on_tenant_command(const struct user_command *c, enum result result)
     }
 }
 
-static int64_t count_declared(int stack, enum resource_kind kind)
+/* A global service counts for the nodes that fit it, so this returns a bound: with @is_upper for
+ * all nodes, and otherwise for those on which it runs. */
+static int64_t count_declared(int stack, enum resource_kind kind, bool is_upper)
 {
     int64_t sum = 0;
     for (int role = 0; role < SERVICES; role++) {
@@ -83,21 +85,22 @@ static int64_t count_declared(int stack, enum resource_kind kind)
             continue;
         const int64_t bytes = s->spec.limits.memory_bytes ?: s->spec.reservations.memory_bytes;
         const int64_t each[RESOURCE_KINDS] = {1, bytes >> 20, s->spec.limits.cpu_milli / 1000};
-        sum += (s->spec.mode == MODE_GLOBAL ? NODES : s->spec.replicas) * each[kind];
+        const int64_t nodes = is_upper ? NODES : MIN(s->running, s->replicas);
+        sum += (s->spec.mode == MODE_GLOBAL ? nodes : s->spec.replicas) * each[kind];
     }
     return sum;
 }
 
 static void judge_allowance(int stack, enum resource_kind kind, struct allowance *a)
 {
-    const int64_t now = count_declared(stack, kind);
+    const int64_t now = count_declared(stack, kind, false);
     const struct permit *permit = !a->is_proven || (now > a->limit && now <= a->had)
                                       ? permit_grant(PERMIT_NEW_QUOTA, OF_SERVICE(stack, APP), NULL)
                                       : NULL;
     if (violates(CHECK_WITHIN_QUOTA, now <= a->limit, permit))
         violation("grows-beyond-quota", "%s goes from %d to %d, and its quota is %s%d",
                   stack_names[stack], (int)a->had, (int)now, resource_keys[kind], (int)a->limit);
-    a->had = now;
+    a->had = count_declared(stack, kind, true);
     a->is_proven = true;
 }
 
