@@ -254,7 +254,8 @@ struct service {
     /* Its macvlan interfaces are called ethN. Those of an older service stay lanN, because the
      * files in its volumes may name them. */
     bool eth_names FIELD(.since = 12);
-    char *heir FIELD(.since = 12); /* see store/apply/storage/heir.h */
+    char **heirs FIELD(.since = 12); /* see store/apply/storage/heir.h */
+    size_t heirs_n;
 } RECORD(service);
 
 enum {

@@ -146,6 +146,14 @@ static bool passes_to(struct volume_finder volumes, const struct write_claim *ol
            !were_deployed_together(volumes, old, heir);
 }
 
+bool write_rule_is_heir(const struct service *service, const char *name)
+{
+    for (size_t i = 0; i < service->heirs_n; i++)
+        if (str_equal(service->heirs[i], name))
+            return true;
+    return false;
+}
+
 static bool has_shared_volume(const struct datasets *data)
 {
     for (size_t i = 0; i < data->list_n; i++)
@@ -166,7 +174,7 @@ static void check_other_service(struct volume_finder volumes, const struct datas
     if (!storage)
         return;
     const bool is_heir = str_equal(task->stack, theirs->stack) && theirs->desired == DESIRED_END &&
-                         other->service->heir && str_equal(other->service->heir, task->service);
+                         write_rule_is_heir(other->service, task->service);
     /* Only one of two tasks that have not started may wait for the other. A task that has run
      * beside a service need not wait for that one's removal. */
     const bool must_wait =

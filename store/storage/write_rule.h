@@ -55,6 +55,10 @@ struct write_answer write_rule_ask_store(struct store *store, const struct write
 bool write_rule_follows(const struct data_index *index, const struct write_claim *claim,
                         const struct write_claim *other);
 
+/* Return true if a deploy has given storage of the idle @service to the service @name of its
+ * stack. Pure. */
+bool write_rule_is_heir(const struct service *service, const char *name);
+
 /* The part of the rule about one named @volume, for a writer on @node_id. Pure. */
 enum write_refusal write_rule_of_volume(const struct volume *volume, int64_t node_id);
 

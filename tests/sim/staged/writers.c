@@ -196,6 +196,45 @@ STAGED_RUN(writers_a_service_without_replicas_does_not_grow_beside_its_heir)
     rename_while_idle("scale shop.main=0", "scale shop.main=1");
 }
 
+/* The names are those of the services that mount the volumes "data" and "logs". */
+static void deploy_writers(const char *of_data, const char *of_logs)
+{
+    const bool is_one = str_equal(of_data, of_logs);
+    compose("shop",
+            "volumes: {data: {}, logs: {}}\nservices:\n"
+            "  %s: {image: db, volumes: ['data:/data'%s], environment: {SERVICE: %s}}\n"
+            "%s %s: {image: db, volumes: ['logs:/logs'], environment: {SERVICE: %s}}\n",
+            of_data, is_one ? ", 'logs:/logs'" : "", of_data, is_one ? "#" : " ", of_logs, of_logs);
+    succeeds(N1, DEPLOY);
+}
+
+STAGED_RUN(writers_a_stopped_service_does_not_start_beside_its_second_heir)
+{
+    form_cluster_of(1);
+    deploy_writers("main", "main");
+    succeeds(N1, "stop shop.main");
+    deploy_writers("db", "logs");
+    succeeds(N1, "rm shop.db");
+    expect(lines(exits(2, N1, "start shop"), "logs has taken over volume shop_logs"));
+    succeeds(N1, "rm shop.logs");
+    succeeds(N1, "start shop");
+    expect(serving("main") == 1);
+}
+
+STAGED_RUN(writers_a_stopped_service_does_not_start_beside_an_earlier_heir)
+{
+    form_cluster_of(1);
+    deploy_writers("main", "main");
+    succeeds(N1, "stop shop.main");
+    deploy_writers("db", "db");
+    succeeds(N1, "stop shop.db");
+    deploy_writers("third", "third");
+    succeeds(N1, "rm shop.third");
+    succeeds(N1, "start shop.db");
+    expect(lines(exits(2, N1, "start shop.main"), "db has taken over volume shop_"));
+    expect(serving("db") == 1 && !running("main"));
+}
+
 STAGED_RUN(writers_a_move_succeeds_although_its_service_is_removed_meanwhile)
 {
     form_cluster_of(2);
