@@ -54,15 +54,15 @@ enum effect {
     OUTAGE = 1 << 20,    /* of its node (outage.h) */
     TWO_NODES = 1 << 21, /* and of the next one */
     ORDERLY = 1 << 22,   /* the others wait for the node, as after a shutdown */
-    ALL_NODES = 1 << 27,
-    DAEMON_ONLY = 1 << 29, /* the containers and devices of its node go on */
-    DAMAGES = 1 << 28,     /* data on its node */
+    ALL_NODES = 1 << 23,
+    DAEMON_ONLY = 1 << 24, /* the containers and devices of its node go on */
+    DAMAGES = 1 << 25,     /* data on its node */
 
     /* These say how to carry it out. */
-    WITH_FILE = 1 << 23,      /* the stack's next Compose file is written first */
-    TENANTS = 1 << 24,        /* the tenant may do this to its own stack */
-    ON_NODE = 1 << 25,        /* it is typed on its node */
-    ONLY_SIMULATED = 1 << 26, /* see story_fit_for_replay() */
+    WITH_FILE = 1 << 26,      /* the stack's next Compose file is written first */
+    TENANTS = 1 << 27,        /* the tenant may do this to its own stack */
+    ON_NODE = 1 << 28,        /* it is typed on its node */
+    ONLY_SIMULATED = 1 << 29, /* see story_fit_for_replay() */
 };
 
 /* What the object of a step must be or have. */
