@@ -72,10 +72,11 @@ for n in 1 2 3; do
     servers+=($!)
     wait_for 10 "a server" in_host 1 busybox wget -qO- "http://$PREFIX.$n:8000/page"
 done
+# Standard output and standard error have no common order, so the step writes only to the first.
 project shop . <<END
 FROM demo/busybox:1
 
-RUN for n in 1 2 3; do wget -qO/dev/null http://$PREFIX.\$n:8000/page && reached=\$reached\$n; done; \\
+RUN for n in 1 2 3; do wget -qO/dev/null http://$PREFIX.\$n:8000/page 2>&1 && reached=\$reached\$n; done; \\
     echo "reached=\$reached"; cat /proc/self/uid_map; printf 'last %s' words; exit 3
 END
 test_case "a failed step names its line" shows 'Dockerfile:3: RUN for .*: exit status 3' not w 1 deploy
