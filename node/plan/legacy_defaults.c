@@ -84,9 +84,8 @@ void kept_behaviour_apply(struct store *store, struct deploy_request *deploy,
         cleanup_of(service) struct service old = {0};
         const bool known =
             store_find_service(store, deploy->name, given->name, &old) == 0 && !old.removed;
-        /* One whose file had another policy until now does not rely on restarts. */
-        if (known && !old.spec.restart.implicit && old.spec.restart.condition == RESTART_ANY)
-            given->spec.restart.implicit = false;
+        if (known)
+            lifecycle_keep_restarts(&old, &given->spec);
         if (deploy->renew_volumes || !(life->fresh_volumes || life->unique_names))
             continue;
         index = index ?: data_index_read(store);

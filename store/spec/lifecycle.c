@@ -82,6 +82,13 @@ bool lifecycle_drop(struct spec *spec)
     return any;
 }
 
+void lifecycle_keep_restarts(const struct service *old, struct spec *next)
+{
+    /* One whose file had another policy until now does not rely on restarts. */
+    if (!old->removed && !old->spec.restart.implicit && old->spec.restart.condition == RESTART_ANY)
+        next->restart.implicit = false;
+}
+
 static bool only_gains_links(const struct spec *old, const struct spec *new)
 {
     bool same = old->scratch_n == new->scratch_n;

@@ -13,7 +13,8 @@
 #include "store/model.h"
 
 enum {
-    LIFECYCLE_LEVEL = 11, /* the cluster feature level that these settings require */
+    LIFECYCLE_LEVEL = 11,     /* the cluster feature level that these settings require */
+    KEPT_RESTARTS_LEVEL = 12, /* from which the store applies lifecycle_keep_restarts() */
     ROLLOUT_DEADLINE_MS = 10 * 60 * 1000, /* the default of spec.rollout_deadline_ms */
     DEPLOY_HOOKS_MAX = 64,                /* in one deploy */
     LISTED_SIDECARS_MAX = 64, /* entries in lifecycle.early_sidecars or lifecycle.ready_with */
@@ -26,6 +27,10 @@ int lifecycle_validate(const struct spec *spec, const char *object, struct err *
 /* Remove from @spec the settings that a cluster below LIFECYCLE_LEVEL does not know. Returns true
  * if @spec had any. */
 bool lifecycle_drop(struct spec *spec);
+
+/* If the tasks of the service @old are restarted after they exit with 0, keep that for its @next
+ * spec, even if that has no restart setting. */
+void lifecycle_keep_restarts(const struct service *old, struct spec *next);
 
 /* Return a shallow copy of @old that takes from @new the settings whose change needs no new
  * revision. These include a job's restart backoff and the links of a scratch directory if @old has

@@ -406,6 +406,9 @@ static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
         struct spec spec = given->spec; /* borrowed */
         const struct service *partner = find_partner(deploy, &spec);
         autoscale_keep_count(deploy->apply, service, &spec);
+        /* The service may have turned out to be a worker since the deploy was checked. */
+        if (store_level(deploy->apply->store) >= KEPT_RESTARTS_LEVEL)
+            lifecycle_keep_restarts(service, &spec);
         if (partner)
             spec.replicas = partner->spec.replicas;
         spec.restarts =

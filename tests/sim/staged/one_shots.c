@@ -121,6 +121,24 @@ STAGED_RUN(a_worker_stays_one_after_a_failover)
     within(60, runs >= 3);
 }
 
+/* The failover shows that it is a worker, while the command waits for the lost node. */
+STAGED_RUN(a_worker_gets_no_new_revision_during_its_failover)
+{
+    form_cluster_of(3);
+    succeeds(N1, "node pause n1");
+    succeeds(N1, "node pause n3");
+    compose("app", "volumes: {data: {}}\nservices:\n"
+                   "  worker: {image: worker, environment: {SERVICE: worker}}\n"
+                   "  db: {image: db, volumes: ['data:/data'], restart: always}");
+    succeeds(N1, DEPLOY);
+    succeeds(N1, "node activate n1");
+    pass_time(15000);
+    wires_cut_off(N2, true);
+    const char *plan = succeeds(N1, "plan -f app/compose.yaml");
+    expect(running("worker") == 2);
+    expect(lines(plan, "^keep +app.worker"));
+}
+
 STAGED_RUN(a_worker_stays_one_after_a_stop)
 {
     deploy_worker();

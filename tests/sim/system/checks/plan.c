@@ -97,12 +97,6 @@ static void judge_service_plan(const char *name, bool scales, const struct permi
                               : str_equal(done, "scale") &&
                                     (find_item("update", name) || now->spec.autoscale.max > 0 ||
                                      (now->spec.sidecar && scales));
-    int stack, role;
-    /* A failover has shown the service to be long-running while the plan waited for a node. */
-    if (!permit && str_equal(done, "keep") && !planned.is_steady &&
-        before->spec.restart.implicit != now->spec.restart.implicit &&
-        service_parse(name, &stack, &role))
-        permit = permit_grant(PERMIT_OVERTAKEN, OF_SERVICE(stack, role), NULL);
     if (violates(CHECK_AS_PLANNED, find_item(done, name) || is_alike || is_setting, permit))
         violation("deploy-differs-from-plan", "the plan does not say '%s %s'", done, name);
 }
