@@ -6,7 +6,7 @@
 #   make check-long-status    the last result of each part
 
 # Root and the packages of CI are enough for these.
-GROUP_namespaces = ci lint sim planted fuzz cluster network storage churn steady stories services runtime images git sleep tenants lxc
+GROUP_namespaces = ci lint raft sim staged planted fuzz cluster network storage churn steady stories services runtime images git sleep tenants lxc
 # These also fetch outside programs or Debian systems, or are about such a program.
 GROUP_programs = backups apps docker profiles ingress security kubernetes cri published self-hosted ui machines macos docs release newest debian13 bare
 # These run guests in QEMU.
@@ -166,9 +166,19 @@ long-lint: deps-test
 	LONG=10 tests/tidy.sh
 
 # The default number of runs comes first: only then does cluster_test check how many faults it injected.
+RAFT_SIM = $(filter-out %/system_test %/staged_test,$(SIM))
+long-raft: deps-check
+	$(MAKE) -s say= -j$$(nproc) $(RAFT_SIM)
+	tests/run.sh $(RAFT_SIM)
+	LONG=10 SIM_CLUSTER_DAYS=2000 SIM_DAYS=500 tests/run.sh $(RAFT_SIM)
+
 long-sim: deps-check
-	$(MAKE) -s say= -j$$(nproc) check-sim
-	LONG=10 SIM_CLUSTER_DAYS=2000 SIM_DAYS=500 SIM_SYSTEM_SEEDS=400 SIM_SYSTEM_FROM=51 tests/run.sh $(SIM)
+	$(MAKE) -s say= -j$$(nproc) $(O)/tests/sim/system_test
+	LONG=10 SIM_SYSTEM_SEEDS=400 SIM_SYSTEM_FROM=51 tests/run.sh $(O)/tests/sim/system_test
+
+long-staged: deps-check
+	$(MAKE) -s say= -j$$(nproc) $(O)/tests/sim/staged_test
+	LONG=10 tests/run.sh $(O)/tests/sim/staged_test
 
 long-planted: deps-check
 	tests/sim/planted.sh
