@@ -296,18 +296,18 @@ struct planned_volumes {
     const struct deploy_request *request;
 };
 
-static char *find_planned_key(const void *arg, const char *name)
+static char *locate_planned(const void *arg, const char *name)
 {
     const struct planned_volumes *planned = arg;
     const struct volume_finder stored = volume_finder_of(planned->store);
-    char *key = stored.find_key(stored.arg, name);
+    char *key = stored.locate(stored.arg, name);
     for (size_t i = 0; i < planned->request->own_volumes_n && !key; i++) {
         const struct deploy_volume *v = &planned->request->own_volumes[i];
         if (str_equal(v->name, name))
-            return storage_key_of_volume(&(struct volume){.name = v->name,
-                                                          .options = v->options,
-                                                          .options_n = v->options_n,
-                                                          .folder = v->folder});
+            return storage_locate(&(struct volume){.name = v->name,
+                                                   .options = v->options,
+                                                   .options_n = v->options_n,
+                                                   .folder = v->folder});
     }
     return key;
 }
@@ -352,7 +352,7 @@ int dangers_replace_writers(struct store *store, struct deploy_request *r, struc
         return 0;
     cleanup_services struct services deployed = services_of(store, r->name);
     cleanup_of(deploy_request) struct deploy_request pruning = {0};
-    const struct volume_finder volumes = {find_planned_key, &(struct planned_volumes){store, r}};
+    const struct volume_finder volumes = {locate_planned, &(struct planned_volumes){store, r}};
     const size_t first = plan->findings_n;
     for (const struct service *s = deployed.list; s && s < deployed.list + deployed.n; s++) {
         const bool stays = !r->prune || has_name(r->keep, r->keep_n, s->name);

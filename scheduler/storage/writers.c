@@ -71,9 +71,13 @@ const struct service *writers_find_lease(struct planner *planner, const struct s
     const struct write_claim claim = claim_in(view, service, &next);
     if (!spec_writes_storage(&service->spec) || !has_lost_node(view))
         return NULL;
+    cleanup_datasets struct datasets data =
+        datasets_of(lookup->data, service, &service->spec, next.slot);
+    if (!datasets_have_shared(&data))
+        return NULL;
     for (const struct service_tasks *other = lookup->services;
          other < lookup->services + view->services_n; other++)
-        for (size_t i = 0; i < other->n && other->service->stack_id == service->stack_id; i++) {
+        for (size_t i = 0; i < other->n; i++) {
             if (!single_holds(planner, other->service, other->tasks[i]))
                 continue;
             struct task theirs = *other->tasks[i]; /* shallow */

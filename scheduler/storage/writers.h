@@ -21,7 +21,7 @@ struct write_answer writers_ask(const struct view *view, const struct data_index
                                 const struct service *service, const struct task *task,
                                 enum task_state state);
 
-/* Return a service of the same stack whose storage has passed to @service, and which has a single
+/* Return a service whose volume on a file server has passed to @service, and which has a single
  * task that may still be running on a lost node. Return NULL if there is none. A node's gate cannot
  * wait for that task, because only the leader knows when its lease expires. */
 const struct service *writers_find_lease(struct planner *planner, const struct service *service);

@@ -491,6 +491,14 @@ const struct node *dataset_home(const struct dataset *dataset)
     return dataset->copies_n > 0 && first->is_current ? dataset_copy_node(first) : NULL;
 }
 
+bool datasets_have_shared(const struct datasets *datasets)
+{
+    for (size_t i = 0; i < datasets->list_n; i++)
+        if (datasets->list[i].is_shared)
+            return true;
+    return false;
+}
+
 void datasets_release(struct datasets *datasets)
 {
     for (size_t i = 0; i < datasets->list_n; i++) {

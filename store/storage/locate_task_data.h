@@ -187,6 +187,9 @@ bool slot_act_applies_to(const struct change_slot_act *change, const struct slot
 /* Return what happens to a task of @spec when the node with its slot's volumes is lost. */
 enum on_loss slot_volumes_on_loss(const struct spec *spec);
 
+/* Return true if one of @datasets is on a file server. */
+bool datasets_have_shared(const struct datasets *datasets);
+
 /* Free the contents of @datasets. */
 void datasets_release(struct datasets *datasets);
 #define cleanup_datasets __attribute__((cleanup(datasets_release)))

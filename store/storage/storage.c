@@ -5,6 +5,7 @@
 #include "base/fs/fileset.h"
 #include "store/replication/replication.h"
 #include "store/storage/host_path.h"
+#include "store/storage/share.h"
 
 enum storage_class storage_of_volume(const struct volume *volume)
 {
@@ -46,15 +47,20 @@ static bool writes_data(const struct path_use *use)
     return use->writable && use->kind == PATH_KIND_DATA;
 }
 
+static char *locate_written_volume(struct volume_finder volumes, const struct mount_spec *m)
+{
+    return m->kind == MOUNT_VOLUME && !m->read_only && m->source
+               ? volumes.locate(volumes.arg, m->source)
+               : NULL;
+}
+
 /* The host paths of @spec, and the directories that its writable volumes are. */
 static struct path_uses directories_of(struct volume_finder volumes, const struct spec *spec)
 {
     struct path_uses uses = path_uses_of(spec);
     for (size_t i = 0; i < spec->mounts_n; i++) {
         const struct mount_spec *m = &spec->mounts[i];
-        cleanup_free char *key = m->kind == MOUNT_VOLUME && !m->read_only && m->source
-                                     ? volumes.find_key(volumes.arg, m->source)
-                                     : NULL;
+        cleanup_free char *key = locate_written_volume(volumes, m);
         if (!key || *key != '/')
             continue;
         cleanup_free char *path = str_printf("%s/%s", key, str_or_empty(m->subpath));
@@ -62,6 +68,31 @@ static struct path_uses directories_of(struct volume_finder volumes, const struc
             .path = host_path_clean(path), .kind = host_path_kind(key), .writable = true};
     }
     return uses;
+}
+
+static char *find_written_share(struct volume_finder volumes, const struct mount_spec *m)
+{
+    cleanup_free char *share = locate_written_volume(volumes, m);
+    if (!share_path(share))
+        return NULL;
+    cleanup_free char *path = str_printf("%s/%s", share_path(share), str_or_empty(m->subpath));
+    cleanup_free char *clean = host_path_clean(path);
+    return str_printf("%.*s%s", (int)(share_path(share) - share), share, clean);
+}
+
+static char *find_common_share(struct volume_finder volumes, const struct spec *a,
+                               const struct spec *b,
+                               bool (*paths_match)(const char *, const char *))
+{
+    for (size_t i = 0; i < a->mounts_n; i++) {
+        cleanup_free char *x = find_written_share(volumes, &a->mounts[i]);
+        for (size_t k = 0; x && k < b->mounts_n; k++) {
+            cleanup_free char *y = find_written_share(volumes, &b->mounts[k]);
+            if (share_has_same_server(x, y) && paths_match(share_path(x), share_path(y)))
+                return str_copy(strlen(x) > strlen(y) ? x : y);
+        }
+    }
+    return NULL;
 }
 
 static char *find_written_by_both(struct volume_finder volumes, const struct spec *a,
@@ -74,6 +105,9 @@ static char *find_written_by_both(struct volume_finder volumes, const struct spe
         for (size_t k = 0; k < b->mounts_n; k++)
             if (write_same_volume(&a->mounts[i], &b->mounts[k]))
                 return str_printf("volume %s", a->mounts[i].source);
+    char *share = find_common_share(volumes, a, b, paths_match);
+    if (share)
+        return share;
     cleanup_path_uses struct path_uses first = directories_of(volumes, a);
     if (first.n == 0)
         return NULL;
@@ -156,6 +190,11 @@ char *storage_key_of_volume(const struct volume *volume)
         return storage_key_of_path(pair_get(volume->options, volume->options_n, "device"));
     /* A block device that is not there cannot be mounted, so its tasks wait anyway. */
     return *str_or_empty(type) ? NULL : str_copy(volume->name);
+}
+
+char *storage_locate(const struct volume *volume)
+{
+    return storage_key_of_volume(volume) ?: share_of_volume(volume);
 }
 
 char *storage_key(const struct mount_spec *mount, const struct volume *volume)

@@ -38,15 +38,19 @@ bool spec_writes_storage(const struct spec *spec);
 /* Return true if @spec is that of a job or a sidecar, which share their storage on purpose. */
 bool spec_shares_storage(const struct spec *spec);
 
-/* Looks up volumes, because one may be a directory of its node under another name. @find_key
- * returns storage_key_of_volume() of the volume @name, or NULL if there is none. */
+/* Return where the files of @volume are, as a new string: its storage_key_of_volume(), or else its
+ * share (share.h). Return NULL if it has neither. */
+char *storage_locate(const struct volume *volume);
+
+/* Looks up volumes, because one may be a directory of its node or of a file server under another
+ * name. @locate returns storage_locate() of the volume @name, or NULL if there is none. */
 struct volume_finder {
-    char *(*find_key)(const void *arg, const char *name);
+    char *(*locate)(const void *arg, const char *name);
     const void *arg;
 };
 
 /* If tasks of both @a and @b can write to the same storage, return its name for a message ("volume
- * app_data" or a host path) as a new string. Otherwise return NULL. */
+ * app_data", a host path or a share) as a new string. Otherwise return NULL. */
 char *storage_written_by_both(struct volume_finder volumes, const struct spec *a,
                               const struct spec *b);
 

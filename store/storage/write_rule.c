@@ -87,28 +87,28 @@ bool write_rule_is_superseded(const struct task *task, const struct spec *spec,
     return false;
 }
 
-static char *find_key_in_store(const void *store, const char *name)
+static char *locate_in_store(const void *store, const char *name)
 {
     cleanup_of(volume) struct volume volume = {0};
     return store_find((struct store *)(uintptr_t)store, TABLE_VOLUME, name, &volume) == 0
-               ? storage_key_of_volume(&volume)
+               ? storage_locate(&volume)
                : NULL;
 }
 
-static char *find_key_in_index(const void *index, const char *name)
+static char *locate_in_index(const void *index, const char *name)
 {
     const struct volume *volume = data_index_volume(index, name);
-    return volume ? storage_key_of_volume(volume) : NULL;
+    return volume ? storage_locate(volume) : NULL;
 }
 
 struct volume_finder volume_finder_of(struct store *store)
 {
-    return (struct volume_finder){find_key_in_store, store};
+    return (struct volume_finder){locate_in_store, store};
 }
 
 struct volume_finder volume_finder_of_index(const struct data_index *index)
 {
-    return (struct volume_finder){find_key_in_index, index};
+    return (struct volume_finder){locate_in_index, index};
 }
 
 static bool share_storage(struct volume_finder volumes, const struct spec *a, const struct spec *b)
@@ -154,21 +154,13 @@ bool write_rule_is_heir(const struct service *service, const char *name)
     return false;
 }
 
-static bool has_shared_volume(const struct datasets *data)
-{
-    for (size_t i = 0; i < data->list_n; i++)
-        if (data->list[i].is_shared)
-            return true;
-    return false;
-}
-
 static void check_other_service(struct volume_finder volumes, const struct datasets *data,
                                 const struct write_claim *claim, const struct write_claim *other,
                                 struct write_answer *answer)
 {
     const struct task *task = claim->task, *theirs = other->task;
     if (theirs->service_id == task->service_id ||
-        (theirs->node_id != task->node_id && !has_shared_volume(data)))
+        (theirs->node_id != task->node_id && !datasets_have_shared(data)))
         return;
     cleanup_free char *storage = storage_written_by_both(volumes, claim->spec, other->spec);
     if (!storage)

@@ -7,6 +7,7 @@
 #include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
+#include "store/storage/share.h"
 #include "store/storage/storage.h"
 #include "store/storage/volume_users.h"
 #include "store/storage/write_rule.h"
@@ -104,22 +105,36 @@ static void add_tasks_of(struct claimants *all, const struct agent_view *a, int6
     record_free_list(&task_type, tasks, n);
 }
 
-/* A volume on a file server can have a writer on any node. */
+static void add_users_of(struct claimants *all, const struct agent_view *a, const char *volume)
+{
+    struct service *users;
+    size_t n;
+    volume_users_list(a->daemon->store, volume, &users, &n);
+    for (size_t i = 0; i < n; i++)
+        if (users[i].id != a->task.service_id)
+            add_tasks_of(all, a, users[i].id);
+    record_free_list(&service_type, users, n);
+}
+
+/* A volume on a file server can have a writer on any node, and under any name. */
 static void add_remote_users(struct claimants *all, const struct agent_view *a,
                              const struct mount_spec *mount)
 {
     cleanup_of(volume) struct volume volume = {0};
-    struct service *users;
+    struct volume *volumes;
     size_t n;
     if (mount->kind != MOUNT_VOLUME ||
         store_find(a->daemon->store, TABLE_VOLUME, str_or_empty(mount->source), &volume) < 0 ||
         storage_of_volume(&volume) != STORAGE_REMOTE)
         return;
-    volume_users_list(a->daemon->store, volume.name, &users, &n);
-    for (size_t i = 0; i < n; i++)
-        if (users[i].id != a->task.service_id)
-            add_tasks_of(all, a, users[i].id);
-    record_free_list(&service_type, users, n);
+    cleanup_free char *share = share_of_volume(&volume);
+    store_list(a->daemon->store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_free char *other = share_of_volume(&volumes[i]);
+        if (volumes[i].id == volume.id || share_has_same_server(share, other))
+            add_users_of(all, a, volumes[i].name);
+    }
+    record_free_list(&volume_type, volumes, n);
 }
 
 static bool writes_shared_path(const struct agent_view *a)

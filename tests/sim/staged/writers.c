@@ -253,26 +253,78 @@ static void expect_one_of_both(void)
     expect(running("db") <= 1);
 }
 
-static void deploy_single(const char *name)
+static void deploy_single(const char *stack, const char *name)
 {
-    compose("shop",
+    compose(stack,
             "volumes: {data: {" NFS "}}\nservices: {%s: {" MOUNT "image: db,"
             " environment: {SERVICE: db}, x-wherry: {single: true}}}",
             name);
-    succeeds(N1, DEPLOY " --prune --detach");
+    succeeds(N1, "deploy --yes --prune --detach -f %s/compose.yaml", stack);
 }
 
-STAGED_RUN(writers_a_renamed_single_service_waits_for_the_lease_of_its_old_task)
+/* Returns the machine on which shop.old still runs. */
+static int cut_single_off(void)
 {
     form_cluster_of(3);
     succeeds(N1, "node pause n1");
-    deploy_single("old");
+    deploy_single("shop", "old");
     within(30, serving("db") == 1);
     const int lost = next_running("db", NULL)->machine;
     programs_on_change = expect_one_of_both;
     wires_cut_off(lost, true);
     within(10, lines(wherry(N1, "node ls --format {status}")->output, "^down$"));
-    deploy_single("new");
+    return lost;
+}
+
+STAGED_RUN(writers_a_renamed_single_service_waits_for_the_lease_of_its_old_task)
+{
+    const int lost = cut_single_off();
+    deploy_single("shop", "new");
     expect(lines(wherry(N1, "why shop.new")->output, "the lease of shop.old to expire"));
     within(60, serving("db") == 1 && next_running("db", NULL)->machine != lost);
+}
+
+STAGED_RUN(writers_a_renamed_stack_waits_for_the_lease_of_its_old_task)
+{
+    const int lost = cut_single_off();
+    succeeds(N1, "rm --detach shop");
+    succeeds(N1, "ps -a");
+    succeeds(N1, "volume ls"); // DBG
+    deploy_single("store", "old");
+    succeeds(N1, "ps -a"); // DBG
+    expect(lines(wherry(N1, "why store.old")->output, "the lease of shop.old to expire"));
+    within(60, serving("db") == 1 && next_running("db", NULL)->machine != lost);
+}
+
+/* Its task needs 20 s to stop. */
+static void write_on_file_server(const char *stack, const char *place, const char *options)
+{
+    compose(stack,
+            "volumes: {data: {driver_opts: {type: nfs, %s}}}\nservices: {db: {" MOUNT
+            "%s image: db,"
+            " stop_grace_period: 20s, environment: {SERVICE: db, DOES: deaf}}}",
+            options, place);
+}
+
+STAGED_RUN(writers_a_renamed_stack_waits_for_its_old_task_on_a_file_server)
+{
+    form_cluster_of(2);
+    write_on_file_server("shop", ON(n1), "o: addr=10.0.0.9, device: ':/data'");
+    succeeds(N1, DEPLOY);
+    programs_on_change = expect_one_of_both;
+    succeeds(N1, "rm --detach shop");
+    write_on_file_server("store", ON(n2), "o: 'rw,addr=10.0.0.9', device: 'nas:/data/'");
+    expect(lines(succeeds(N1, "deploy --yes -f store/compose.yaml"),
+                 "shop.db still writes to 10.0.0.9:/data"));
+    expect(next_running("db", NULL)->machine == N2);
+}
+
+STAGED_RUN(writers_in_two_stacks_share_a_file_server)
+{
+    form_cluster_of(2);
+    write_on_file_server("shop", ON(n1), "o: addr=10.0.0.9, device: ':/data'");
+    succeeds(N1, DEPLOY);
+    write_on_file_server("store", ON(n2), "o: addr=10.0.0.9, device: ':/data'");
+    succeeds(N1, "deploy --yes -f store/compose.yaml");
+    expect(serving("db") == 2);
 }
