@@ -175,8 +175,11 @@ static void check_other_service(struct volume_finder volumes, const struct datas
             : (passes_to(volumes, other, claim) && theirs->state != TASK_WAITING) ||
                   (str_equal(task->stack, theirs->stack) && passes_to(volumes, claim, other));
     if (must_wait)
-        refuse_write(answer, WRITE_OTHER_SERVICE, "%s.%s still writes to %s", theirs->stack,
-                     theirs->service, storage);
+        refuse_write(answer, WRITE_OTHER_SERVICE, "%s.%s %s %s", theirs->stack, theirs->service,
+                     theirs->state == TASK_WAITING && theirs->desired == DESIRED_RUN
+                         ? "has taken over"
+                         : "still writes to",
+                     storage);
 }
 
 /* --- the rule --------------------------------------------------------------------------------- */

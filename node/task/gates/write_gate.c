@@ -163,6 +163,33 @@ static void add_remote_siblings(struct claimants *all, const struct agent_view *
     record_free_list(&service_type, services, n);
 }
 
+/* An outdated task must not slip in while the service that has its storage now is without a task.
+ * So that service counts as if it had one here that waits. */
+static void add_heirs(struct claimants *all, const struct agent_view *a)
+{
+    struct store *store = a->daemon->store;
+    struct service *services;
+    size_t n;
+    store_list(store, TABLE_SERVICE, BY_STACK_ID, all->list->service.stack_id, &services, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct service *s = &services[i];
+        if (s->id == a->task.service_id || s->removed || spec_shares_storage(&s->spec))
+            continue;
+        cleanup_free char *storage =
+            storage_same_written_by_both(volume_finder_of(store), &a->spec, &s->spec);
+        const struct task next = {.service_id = s->id,
+                                  .stack = s->stack, /* borrowed, like the next */
+                                  .service = s->name,
+                                  .revision = s->revision,
+                                  .node_id = a->task.node_id,
+                                  .desired = DESIRED_RUN,
+                                  .state = TASK_WAITING};
+        if (storage)
+            add_claimant(all, store, &next, &s->spec);
+    }
+    record_free_list(&service_type, services, n);
+}
+
 bool write_gate_awaits_predecessor(const struct agent_view *a)
 {
     struct claimants all = {0};
@@ -182,6 +209,8 @@ static struct ruling check_write_rule(const struct agent_view *a, const void *st
         return RULING_GO;
     add_claimant(&all, a->daemon->store, &a->task, &a->spec)->task.run = a->run;
     if (stage == STAGE_START && spec_writes_storage(&a->spec)) {
+        if (a->task.revision != all.list->service.revision)
+            add_heirs(&all, a);
         add_neighbours(&all, a);
         for (size_t i = 0; i < a->spec.mounts_n; i++)
             add_remote_users(&all, a, &a->spec.mounts[i]);

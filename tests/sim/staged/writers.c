@@ -328,3 +328,34 @@ STAGED_RUN(writers_in_two_stacks_share_a_file_server)
     succeeds(N1, "deploy --yes -f store/compose.yaml");
     expect(serving("db") == 2);
 }
+
+static void expect_no_old_main(void)
+{
+    expect(!runs_release("main", 1));
+}
+
+/* While the rollout of main is paused, each new task of it gets the revision that had the volume.
+ */
+STAGED_RUN(writers_an_old_revision_does_not_take_back_a_volume_between_two_tasks_of_its_heir)
+{
+    form_cluster_of(1);
+    write_release(1, MOUNT, NULL, "");
+    succeeds(N1, DEPLOY);
+    compose("shop",
+            "volumes: {data: {}}\nservices:\n"
+            "  main: {image: main, environment: {SERVICE: main, RELEASE: 2, DOES: once fail}}\n"
+            "  db: {" MOUNT "image: db, environment: {SERVICE: db}}");
+    exits(1, N1, DEPLOY);
+    within(30, serving("db") == 1);
+    programs_on_change = expect_no_old_main;
+    succeeds(N1, "stop shop");
+    succeeds(N1, "start --detach shop");
+    within(30, serving("db") == 1);
+    succeeds(N1, "restart shop.db");
+    succeeds(N1, "stop shop.db");
+    pass_time(10000);
+    expect(lines(wherry(N1, "why shop.main")->output, "shop.db has taken over volume shop_data"));
+    programs_on_change = NULL;
+    succeeds(N1, "rm shop.db");
+    within(10, runs_release("main", 1));
+}
