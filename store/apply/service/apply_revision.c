@@ -85,13 +85,13 @@ static struct task_census take_census(struct apply *apply, struct service *servi
     struct task *tasks;
     size_t n;
     store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    evidence_on_replaced(apply, service, tasks, n);
     for (size_t i = 0; i < n; i++) {
         const struct task *t = &tasks[i];
         const bool has_lasted =
             evidence_has_lasted(apply, &service->spec, t, apply_clock_ms(apply));
         census.any_lasted |= has_lasted;
         census.current_lasted |= has_lasted && t->revision == service->revision;
-        evidence_on_replaced(apply, service, t);
         census.held += t->desired == DESIRED_READY;
         if (t->desired != DESIRED_RUN)
             continue;

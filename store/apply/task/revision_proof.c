@@ -11,6 +11,7 @@
 
 enum {
     PROOF_LEVEL = 11,
+    BLAME_LEVEL = 12, /* from which a failed task outweighs those that have not failed yet */
 };
 
 bool evidence_has_lasted(struct apply *apply, const struct spec *spec, const struct task *task,
@@ -84,15 +85,32 @@ static bool is_failed_migration(struct apply *apply, const struct service *servi
     return is_migration;
 }
 
-void evidence_on_replaced(struct apply *apply, struct service *service, const struct task *task)
+static bool has_failed_task(const struct service *service, const struct task *tasks, size_t n)
 {
-    if (is_failed_migration(apply, service, task)) /* however long it ran */
-        service->proof = PROOF_PENDING;
+    for (size_t i = 0; i < n; i++)
+        if (tasks[i].desired == DESIRED_RUN && !task_is_outdated(service, &tasks[i]) &&
+            (tasks[i].attempts > 0 || tasks[i].state == TASK_FAILED ||
+             tasks[i].health == HEALTH_UNHEALTHY))
+            return true;
+    return false;
+}
+
+void evidence_on_replaced(struct apply *apply, struct service *service, const struct task *tasks,
+                          size_t n)
+{
     /* A first deploy that is replaced at once is all that there is to go back to. */
-    if (has_worked(apply, service, task, apply_clock_ms(apply)) ||
-        evidence_is_serving(apply, service, task) ||
-        (service->stable_revision == 0 && is_blameless(service, task)))
-        service->proof = PROOF_GIVEN;
+    const bool is_trusted =
+        service->stable_revision == 0 &&
+        (store_level(apply->store) < BLAME_LEVEL || !has_failed_task(service, tasks, n));
+    for (size_t i = 0; i < n; i++) {
+        const struct task *task = &tasks[i];
+        if (is_failed_migration(apply, service, task)) /* however long it ran */
+            service->proof = PROOF_PENDING;
+        if (has_worked(apply, service, task, apply_clock_ms(apply)) ||
+            evidence_is_serving(apply, service, task) ||
+            (is_trusted && is_blameless(service, task)))
+            service->proof = PROOF_GIVEN;
+    }
 }
 
 bool evidence_is_against(const struct service *service)

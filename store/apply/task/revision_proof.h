@@ -38,11 +38,12 @@ void evidence_await(struct apply *apply, struct service *service);
  * when the service's rollout has ended. */
 void evidence_on_rolled_out(struct apply *apply, struct service *service);
 
-/* Mark the revision of @service as proven if @task has worked or is serving, and as unproven if
- * @task is a migration (run_once.h) that has failed. A service's first revision is also proven by a
- * task that has no health check and has not failed yet. Call this just before the revision is
- * replaced. */
-void evidence_on_replaced(struct apply *apply, struct service *service, const struct task *task);
+/* Mark the revision of @service as proven if one of its @n @tasks has worked or is serving, and as
+ * unproven if one is a migration (run_once.h) that has failed. A service's first revision is also
+ * proven by a task that has no health check to pass, if no task has failed. Call this just before
+ * the revision is replaced. */
+void evidence_on_replaced(struct apply *apply, struct service *service, const struct task *tasks,
+                          size_t n);
 
 /* Return true if the revision of @service is not proven, although a task of it was placed or the
  * service is meant to run tasks. */

@@ -18,6 +18,31 @@ STAGED_RUN(quick_deploys_roll_back_to_the_one_that_has_just_succeeded)
     expect(next_running("web", NULL)->does.release == 2);
 }
 
+static void write_web(int release, const char *does)
+{
+    compose("app",
+            "services: {web: {image: web, environment: {SERVICE: web, RELEASE: %d, DOES: %s},\n"
+            "  healthcheck: {test: [CMD, ready], interval: 1s}}}",
+            release, does);
+}
+
+/* The added replicas have not failed yet when the second deploy comes. */
+STAGED_RUN(a_broken_first_deploy_is_not_excused_by_new_replicas)
+{
+    form_cluster_of(1);
+    write_web(1, "hang");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    succeeds(N1, "scale -d app.web=3");
+    write_web(2, "serve");
+    for (int ms = 0; lines(succeeds(N1, "ps --format {node}"), "^n1$") < 3; ms++) {
+        expect(ms < 1000);
+        pass_time(1);
+    }
+    succeeds(N1, "deploy -f app/compose.yaml");
+    expect(wherry(N1, "rollback app")->status != 0);
+    expect(serving("web") == 1 && next_running("web", NULL)->does.release == 2);
+}
+
 STAGED_RUN(a_deploy_through_a_node_that_lags_is_not_taken_for_a_later_one)
 {
     form_cluster_of(3);
