@@ -111,8 +111,8 @@ static int send_and_follow(struct cli *cli, const char *method, const struct set
         git_follow(cli, request->name, err) == 0)
         return 0;
     if (err->code == ERR_FAILED)
-        cli_warn("git source %s was saved, but is not deployed yet; push a new commit to try "
-                 "again, or change its settings with 'wherry git set %s'",
+        cli_warn("git source %s was saved, but is not deployed yet; temporary errors are retried, "
+                 "and otherwise push a new commit, or change its settings with 'wherry git set %s'",
                  request->name, request->name);
     return err->code;
 }

@@ -130,12 +130,14 @@ void guarantees_on_push(const struct stack_file *file, const char *commit)
     str_fill(heads[file->stack].commit, sizeof(heads[0].commit), commit);
 }
 
+/* A commit that has failed before it was applied may be tried again, unless it is held. */
 static bool may_git_deploy(int stack)
 {
     const struct git_source_info *source = census_git(stack);
     return source && heads[stack].file &&
            (source->polling || !str_equal(source->stack.commit, heads[stack].commit) ||
             source->stack.awaits_image ||
+            (!source->stack.held && !str_equal(source->stack.deployed, source->stack.commit)) ||
             (source->stack.state != GIT_DEPLOYED && source->stack.state != GIT_FAILED));
 }
 
