@@ -549,9 +549,19 @@ static void edit_notes(struct followed_data *d)
     old_n += program_edit_notes(b, old[old_n].row);
 }
 
+/* A deploy may replace that revision before it has started, and then keeps both owners. */
+static bool is_rolled_back_before_heir(int stack)
+{
+    const struct service_info *db = census_service(stack, DB);
+    return db && cause_rollback_target(db->cause) &&
+           census_release(stack, DB) < census_release(stack, HEIR);
+}
+
 static void on_data_census(void)
 {
     for (struct followed_data *d = NULL; (d = next_entry(d));) {
+        d->may_have_two_owners |=
+            d->object.role == DB && is_rolled_back_before_heir(d->object.stack);
         if (d->kind == PROJECT)
             edit_notes(d);
         for (const struct task_info *t = NULL;
