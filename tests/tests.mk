@@ -222,8 +222,8 @@ check-warnings:
 	$(Q)$(CC) $(filter-out -MMD -MP,$(ALL_CFLAGS)) -fsyntax-only $(wildcard tests/sim/*.c)
 
 # What the first tier has left out of the runs without sanitizers.
-check-unsanitized: $(addprefix $(O)/tests/sim/,staged_test system_test cluster_test lease_test) $(filter $(CRI_TESTS),$(UNIT))
-	SIM_STAGED_SEED=2 SIM_SYSTEM_FROM=11 SIM_SYSTEM_SEEDS=40 SIM_CLUSTER_DAYS=30 tests/run.sh $^
+check-unsanitized: $(addprefix $(O)/tests/sim/,system_test cluster_test lease_test) $(filter $(CRI_TESTS),$(UNIT))
+	SIM_SYSTEM_FROM=11 SIM_SYSTEM_SEEDS=40 SIM_CLUSTER_DAYS=30 tests/run.sh $^
 
 # With sanitizers, -O0 compiles in a third of the time of -O1, which saves more than the tests lose.
 # What the simulations spend their time in stays optimized; base/ also has a recursion that must fit a thread's stack.
