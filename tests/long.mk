@@ -53,7 +53,7 @@ LONG_ui = $(call scripts,e2e/web/ui) $(wildcard tests/e2e/web/*_long.sh)
 LONG_vm = $(wildcard tests/e2e/vm/vm_*.sh)
 LONG_drbd = $(call scripts,vm/drbd/incidents vm/drbd/killed_daemons vm/drbd/operations vm/drbd/backup vm/drbd/guide \
   vm/drbd/failover vm/drbd/encryption vm/drbd/damaged_copy vm/drbd/old_disks vm/drbd/host vm/drbd/guard \
-  vm/drbd/upgrade)
+  vm/drbd/upgrade vm/drbd/late_disk)
 LONG_power-cuts = $(call scripts,vm/drbd/power_cuts)
 LONG_boot = $(call scripts,vm/systemd vm/shutdown vm/check)
 LONG_server = $(call scripts,vm/server vm/machine)
