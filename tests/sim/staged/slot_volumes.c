@@ -321,6 +321,27 @@ STAGED_RUN(slot_volumes_leave_no_partial_copy_when_the_new_node_restarts_its_dae
     end_daemon_during_copy(SIGTERM);
 }
 
+/* The task writes more rows while it stops, and the last pass of the first copy then fails. */
+STAGED_RUN(slot_volumes_are_copied_again_when_the_old_node_crashes_before_the_last_pass)
+{
+    form_cluster_of(3);
+    const int leader = leading_machine(N1);
+    succeeds(N1, "node drain n%d", leader + 1);
+    compose("shop", "services: {db: {image: db, stop_grace_period: 10s, " PLAIN_VOLUME
+                    ", environment: {SERVICE: shop.db, DOES: deaf}}}");
+    succeeds(leader, "deploy -f shop/compose.yaml");
+    const int home = db_machine();
+    succeeds(leader, "node drain -d n%d", home + 1);
+    within(10, lines(succeeds(leader, "ps shop"), "n%d +stopping", home + 1));
+    pass_time(2000);
+    expect(db_machine() == home);
+    daemon_signal(home, SIGKILL);
+    within(10, !world->processes[home].pid);
+    machine_start(home);
+    within(60, serving("shop.db") == 1 && db_machine() != home);
+    pass_time(3000);
+}
+
 STAGED_RUN(slot_volumes_that_take_long_to_copy_fail_neither_a_rollout_nor_a_drain)
 {
     int to;
