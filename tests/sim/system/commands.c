@@ -124,7 +124,7 @@ const struct action commands[] = {
         .needs = A_VOLUME | ANOTHER_NODE | RUNNING),
     ROW(VOLUME_CARE, CHANGES, "volume cancel <volume>", .needs = AN_OPERATION, .storage = NAMED),
     ROW(VOLUME_CARE, CHANGES, "volume promote <volume> <node>", .needs = THE_SECOND_COPY,
-        .storage = NAMED),
+        .storage = NAMED, .must_fail = true),
     ROW(VOLUME_CARE, CHANGES | GIVES_UP, "volume promote --accept-loss <volume> <node>",
         .needs = THE_SECOND_COPY | A_LOST_HOME, .storage = NAMED, .after = {"the two copies"}),
     ROW(VOLUME_CARE, CHANGE | RESTORES, "volume old restore <service>",

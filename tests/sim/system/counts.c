@@ -51,8 +51,11 @@ bool counts_report(const struct counts *c, bool all)
 #undef X
     bool ok = true;
     for (size_t i = 0; commands[i].text; i++)
-        ok &= report_count("succeeded", c->succeeded[i], c->tried[i],
-                           (struct floor){commands[i].text, c->tried[i] > TRIES_MAX, 0}, all);
+        ok &= commands[i].must_fail
+                  ? report_count("failed", c->tried[i] - c->succeeded[i], c->tried[i],
+                                 (struct floor){commands[i].text, 0, 100}, all)
+                  : report_count("succeeded", c->succeeded[i], c->tried[i],
+                                 (struct floor){commands[i].text, c->tried[i] > TRIES_MAX, 0}, all);
     ok &= report_commands(c, RESTORES, (struct floor){"all restores", 10, 50}, all);
     ok &= report_commands(c, MOVES, (struct floor){"all moves", 10, 50}, all);
     ok &= report_commands(c, ROLLS_BACK, (struct floor){"all rollbacks", 10, 50}, all);

@@ -137,6 +137,7 @@ struct action {
     const char *feature;       /* likewise: the start of a row of stacks.c */
     const char *thing;         /* that a step must have created, or must not if this one does */
     enum medium medium;
+    bool must_fail;       /* the command only says what a confirmation would do */
     const char *after[2]; /* the starts of the texts of actions that often come just before it */
     const char *then;     /* likewise, soon after it */
     void (*begin)(const struct step *step); /* of a fault; NULL for a command */
