@@ -17,6 +17,10 @@
 #define DOKPLOY_NETWORK "dokploy-network"
 #define DOKPLOY_FILES   "../files"
 
+/* While text is expanded and parsed, a value that the user has given is only its number between two
+ * of these, so that none of its characters gets a meaning. */
+#define GIVEN_MARK '\x1f'
+
 enum {
     DOKPLOY_DEPTH_MAX = 32, /* of variables that use variables */
 };
@@ -43,6 +47,30 @@ static char *text_of_value(const json_t *value)
 /* --- variables and generators ----------------------------------------------------------------- */
 
 static char *expand_text(struct blueprint *b, const char *text, const char *label);
+
+/* Return @text with the user's values in place of their marks, as a new string. */
+static char *with_given_values(struct blueprint *b, const char *text)
+{
+    struct buf out = BUF_INIT;
+    while (*text) {
+        char *end = NULL;
+        const size_t i = *text == GIVEN_MARK ? strtoul(text + 1, &end, 10) : SIZE_MAX;
+        if (i >= b->app->given_n || *end != GIVEN_MARK) {
+            buf_putc(&out, *text++);
+            continue;
+        }
+        if (template_spend(b->app, strlen(b->app->variables[i].value)))
+            buf_puts(&out, b->app->variables[i].value);
+        text = end + 1;
+    }
+    return buf_take(&out);
+}
+
+static char *expand_fully(struct blueprint *b, const char *text, const char *label)
+{
+    cleanup_free char *marked = expand_text(b, text, label);
+    return with_given_values(b, marked);
+}
 
 /* Variables are evaluated at their first use, so that the first site gets the first domain. */
 static const char *value_of(struct blueprint *b, const char *name)
@@ -78,9 +106,10 @@ static char *jwt_of(struct blueprint *b, const char *argument)
     cleanup_free char *key_name = *argument ? str_copy(argument) : generate_hex(64);
     char *claims_name = key_name;
     strsep(&claims_name, ":");
-    const char *key = value_of(b, key_name);
-    const char *claims = claims_name ? value_of(b, claims_name) : NULL;
-    return generate_token(key ? key : key_name, str_or_empty(claims));
+    cleanup_free char *key = with_given_values(b, value_of(b, key_name) ?: key_name);
+    cleanup_free char *claims =
+        with_given_values(b, claims_name ? str_or_empty(value_of(b, claims_name)) : "");
+    return generate_token(key, claims);
 }
 
 static char *secret_of(struct blueprint *b, const char *kind, const char *argument)
@@ -193,15 +222,22 @@ static void take_given_values(struct blueprint *b, const json_t *lines)
         cleanup_free char *key = str_printf("%.*s", (int)(use - line), line);
         cleanup_free char *name =
             str_printf("%.*s", (int)(strlen(use) - strlen("=${}")), use + strlen("=${"));
-        const char *given = template_get(b->app, key);
-        if (given && json_object_get(b->variables, name))
-            json_object_set_new(b->values, name, json_string_nocheck(given));
+        for (size_t k = 0; k < b->app->given_n; k++)
+            if (str_equal(b->app->variables[k].key, key) && json_object_get(b->variables, name))
+                json_object_set_new(b->values, name,
+                                    json_sprintf("%c%zu%c", GIVEN_MARK, k, GIVEN_MARK));
     }
 }
 
 static const char *on_variable(void *data, const char *name)
 {
     return template_get(data, name);
+}
+
+static void set_variable(struct blueprint *b, const char *name, const char *marked)
+{
+    cleanup_free char *value = with_given_values(b, marked);
+    template_set(b->app, name, value);
 }
 
 static void read_env_line(struct blueprint *b, const char *written)
@@ -216,9 +252,9 @@ static void read_env_line(struct blueprint *b, const char *written)
     int at;
     /* What has several lines or is no valid line is taken as it stands. */
     if (strchr(line, '\n') || compose_env_parse(line, &scope, &env, &at, &ignored) < 0)
-        template_set(b->app, name, str_starts(line, name) ? line + strlen(name) + 1 : "");
+        set_variable(b, name, str_starts(line, name) ? line + strlen(name) + 1 : "");
     for (size_t i = 0; i < env.n; i++)
-        template_set(b->app, env.pairs[i].key, env.pairs[i].value);
+        set_variable(b, env.pairs[i].key, env.pairs[i].value);
     compose_env_release(&env);
 }
 
@@ -233,10 +269,10 @@ static void read_domains(struct blueprint *b, const json_t *domains)
         const char *service = text_at(domain, "serviceName"), *written = text_at(domain, "host");
         /* A fixed name is a placeholder, or somebody else's. */
         cleanup_free char *host =
-            expand_text(b, strstr(written, "${") ? written : "${domain}", service);
-        cleanup_free char *path = expand_text(b, text_at(domain, "path"), service);
+            expand_fully(b, strstr(written, "${") ? written : "${domain}", service);
+        cleanup_free char *path = expand_fully(b, text_at(domain, "path"), service);
         cleanup_free char *port_text = text_of_value(json_object_get(domain, "port"));
-        cleanup_free char *port = expand_text(b, port_text, service);
+        cleanup_free char *port = expand_fully(b, port_text, service);
         template_add_site(b->app, service, host, path, strtol(port, NULL, 10));
     }
 }
@@ -245,8 +281,8 @@ static void read_mounts(struct blueprint *b, const json_t *mounts)
 {
     for (size_t i = 0; i < json_array_size(mounts); i++) {
         const json_t *mount = json_array_get(mounts, i);
-        cleanup_free char *path = expand_text(b, text_at(mount, "filePath"), "");
-        cleanup_free char *text = expand_text(b, text_at(mount, "content"), "");
+        cleanup_free char *path = expand_fully(b, text_at(mount, "filePath"), "");
+        cleanup_free char *text = expand_fully(b, text_at(mount, "content"), "");
         if (*path)
             template_add_file(b->app, path, str_ends(path, "/") ? NULL : text);
     }

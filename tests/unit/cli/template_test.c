@@ -204,6 +204,21 @@ static void the_users_values_win_and_arrive_unchanged(void **state)
     assert_string_equal(project.services[0].spec.routes[0].host, "blog.example.com");
 }
 
+static void the_users_values_are_not_expanded_inside_others(void **state)
+{
+    (void)state;
+    template_set(&app, "PW", "Pa$sword$ #'\"\\n${x}");
+    app.given_n = 1;
+    assert_int_equal(dokploy(WEB "    env_file: .env\n",
+                             "[variables]\np = '${password}'\nurl = 'db://u:${p}@db'\n"
+                             "[config]\nenv = ['PW=${p}', 'URL=${url}/x', 'QUOTED=\"<${p}>\"']\n"
+                             "[[config.mounts]]\nfilePath = 'conf'\ncontent = '${url}'\n"),
+                     0);
+    assert_string_equal(variable(0, "URL"), "db://u:Pa$sword$ #'\"\\n${x}@db/x");
+    assert_string_equal(variable(0, "QUOTED"), "<Pa$sword$ #'\"\\n${x}>");
+    assert_string_equal(content_of("out/files/conf"), "db://u:Pa$sword$ #'\"\\n${x}@db");
+}
+
 static void coolify_becomes_a_project(void **state)
 {
     (void)state;
@@ -471,6 +486,7 @@ int main(void)
         CASE(dokploy_becomes_a_project),
         CASE(dokploy_generates_each_kind_of_value),
         CASE(the_users_values_win_and_arrive_unchanged),
+        CASE(the_users_values_are_not_expanded_inside_others),
         CASE(coolify_becomes_a_project),
         CASE(required_variables_are_listed),
         CASE(empty_variables_and_unknown_generators_get_warnings),
