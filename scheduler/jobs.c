@@ -37,7 +37,9 @@ struct round {
     size_t n;
     int64_t active;
     const struct task *failed;
-    bool puts_off_update; /* one of its tasks has to finish before the next revision runs */
+    int64_t given_up;          /* seats of a global job whose nodes are no longer waited for */
+    const struct node *absent; /* one of those nodes */
+    bool puts_off_update;      /* one of its tasks has to finish before the next revision runs */
 };
 
 /* What became of all runs of a job. */
@@ -94,6 +96,24 @@ static struct seat *seat_of(const struct round *r, const struct task *task)
     return task->slot >= 1 && place < r->n ? &r->seats[place] : NULL;
 }
 
+/* The run of a global job waits for @node, which is down. With a schedule it does so only for a
+ * while, because the later runs of all other nodes are skipped meanwhile. */
+static void await_node(struct round *r, const struct seat *seat, const struct node *node)
+{
+    const int64_t until_ms = node->status_ms + RUN_ONCE_PATIENCE_MS;
+    if (*str_or_empty(service_of(r)->spec.job.schedule)) {
+        if (r->planner->view->now_ms >= until_ms) {
+            r->given_up++;
+            r->absent = node;
+            return;
+        }
+        planner_wake(r->planner, until_ms);
+    }
+    struct unplaced *unplaced = planner_unplaced(r->planner, service_of(r), seat->id);
+    snprintf(unplaced->waits_for, sizeof(unplaced->waits_for), "node %.60s, which is down",
+             str_or_empty(node->name));
+}
+
 /* @task is meant to run on @node and has not ended. */
 static void seat_live(struct round *r, struct seat *seat, const struct task *task,
                       const struct node *node)
@@ -103,10 +123,8 @@ static void seat_live(struct round *r, struct seat *seat, const struct task *tas
     const bool drains = node->availability == AVAILABLE_DRAIN;
     struct write_answer answer;
     if (node->status != NODE_UP && is_global(r)) {
-        seat->blocked = true; /* the run waits for its node */
-        struct unplaced *unplaced = planner_unplaced(planner, service, seat->id);
-        snprintf(unplaced->waits_for, sizeof(unplaced->waits_for), "node %.60s, which is down",
-                 str_or_empty(node->name));
+        seat->blocked = true;
+        await_node(r, seat, node);
     } else if (node->status != NODE_UP && patience_holds(planner, service, task, node)) {
         seat->blocked = true;
     } else if (node->status != NODE_UP) {
@@ -218,6 +236,8 @@ static bool ends(struct round *r)
         str_fill(reason, sizeof(reason), text);
     } else if (all) {
         state = JOB_SUCCEEDED;
+    } else if (r->absent && completed + r->given_up >= wanted && r->active == 0) {
+        snprintf(reason, sizeof(reason), "node %.60s is down", str_or_empty(r->absent->name));
     } else if (deadline_ms > 0 && now_ms - r->run->started_ms >= deadline_ms) {
         snprintf(reason, sizeof(reason), "deadline of %" PRId64 " s exceeded", deadline_ms / 1000);
     } else {

@@ -313,3 +313,18 @@ STAGED_RUN(a_job_that_fails_slowly_uses_up_its_attempts)
     pass_time(90000);
     expect(starts == 2 && str_equal(runs(N1, "{state}"), "failed\n"));
 }
+
+STAGED_RUN(a_scheduled_global_job_goes_on_without_a_node_that_was_lost_during_a_run)
+{
+    form_cluster_of(3);
+    compose("app", "services: {job: {image: job, environment: {SERVICE: job, DOES: once, STARTS_MS:"
+                   " 5000}, deploy: {mode: global-job}, x-wherry: {schedule: '@every 20s'}}}");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    within(30, running("job") == 3);
+    machine_cut_power(N3);
+    pass_time(50000);
+    expect(lines(runs(N1, "{state}"), "^running$") == 1);
+    within(30, lines(runs(N1, "{state}: {message}"), "^failed: node n3 is down$"));
+    within(30, running("job") == 2);
+    within(30, str_ends(runs(N1, "{state}"), "succeeded\n"));
+}
