@@ -68,6 +68,7 @@
 #include "node/storage/swap/swap.h"
 #include "node/systemd_watchdog.h"
 #include "node/task/agent/task_drain.h"
+#include "node/task/peer_tasks.h"
 #include "node/task/reconcile.h"
 #include "node/task/sleep/sleep_status.h"
 #include "node/task/stop_at_host_shutdown.h"
@@ -197,6 +198,9 @@ static void on_bus_message(void *arg, int64_t from, enum bus_kind kind, const vo
     case BUS_SLEEP:
         sleep_status_on_message(d, from, data, len);
         break;
+    case BUS_TASKS:
+        peer_tasks_on_message(d, from, data, len);
+        break;
     case BUS_MESH:
         mesh_on_message(d->mesh, from, data, len);
         break;
@@ -217,6 +221,7 @@ static void on_bus_peer(void *arg, int64_t id, bool up)
     core_on_peer(d, id, up);
     mesh_on_peer(d->mesh, id, up);
     sleep_status_on_peer(d, id, up);
+    peer_tasks_on_peer(d, id);
 }
 
 static void on_bus_stranger(void *arg, struct bus_stranger *stranger,
@@ -321,6 +326,7 @@ static void stop_carriers(struct daemon *d)
     controllers_close(d);
     d->waiters = d->session->asking = NULL;
     sleep_status_release(d);
+    peer_tasks_release(d);
     if (d->bus)
         bus_stop(d->bus, NULL, NULL);
     d->bus = NULL;

@@ -55,7 +55,8 @@ enum bus_kind {
     BUS_MESH = 9,       /* since level 10 */
     BUS_ENDPOINTS = 10, /* since level 10 */
     BUS_SLEEP = 11,     /* since level 10 */
-    BUS_KIND_LAST = BUS_SLEEP,
+    BUS_TASKS = 12,     /* since level 12 */
+    BUS_KIND_LAST = BUS_TASKS,
 };
 
 struct bus_peer {

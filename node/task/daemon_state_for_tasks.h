@@ -30,6 +30,7 @@ struct task_parts {
     struct quota_keeper *quotas;   /* keeps tasks within their quotas; owned by reconcile */
     struct sleepers *sleepers; /* the tasks that may sleep while idle; NULL until there is one */
     struct heard_sleep *heard_sleep; /* which tasks other nodes report as asleep (sleep_status.h) */
+    struct peer_tasks *peer_tasks;   /* which tasks other nodes say that they run (peer_tasks.h) */
     /* This node's copies of replicated volumes. node/storage/copies sets both, for volume_gate.h.
      */
     struct copies *copies;

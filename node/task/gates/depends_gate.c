@@ -16,9 +16,11 @@
 #include "node/common/daemon.h"
 #include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
+#include "node/task/peer_tasks.h"
 #include "node/task/reconcile.h"
 #include "node/task/sleep/sleep.h"
 #include "node/task/sleep/sleep_status.h"
+#include "scheduler/placement/filter.h"
 #include "store/spec/dependencies.h"
 #include "store/task/task_outdated.h"
 
@@ -84,8 +86,13 @@ static enum readiness judge_task(const struct agent_view *a, const struct task *
     if (sleep != SHOWN_AWAKE && node.level >= SLEEP_WAKE_LEVEL)
         return sleep == SHOWN_FROZEN || sleep == SHOWN_SWAPPED ? READINESS_FROZEN
                                                                : READINESS_STOPPED;
-    if (depends->condition == DEPENDS_HEALTHY ? task_is_healthy(&task) : task.state == TASK_RUNNING)
-        return READINESS_THERE;
+    const bool needs_health = depends->condition == DEPENDS_HEALTHY;
+    if (needs_health ? task_is_healthy(&task) : task.state == TASK_RUNNING) {
+        /* A task that starts again after a power cut still finds the rows from before it. */
+        const bool is_sure = node.id == a->daemon->id || a->run == 0 || depends->optional ||
+                             peer_tasks_confirm(a->daemon, &node, row, needs_health);
+        return is_sure ? READINESS_THERE : READINESS_COMING;
+    }
     if (task.state == TASK_RUNNING && task.health == HEALTH_STARTING)
         return READINESS_COMING; /* whatever became of its earlier runs */
     return task.health == HEALTH_UNHEALTHY || task.attempts > 1 ? READINESS_ABSENT
@@ -107,13 +114,23 @@ static size_t list_dependency(const struct agent_view *a, const struct depends_s
     return n;
 }
 
+static bool is_slot_refilled(struct store *store, const struct service *service,
+                             const struct task *task)
+{
+    cleanup_of(node) struct node node = {0};
+    if (slot_is_unwanted(service, task->slot))
+        return false;
+    return service->spec.mode == MODE_REPLICATED ||
+           (store_get(store, TABLE_NODE, task->node_id, &node) == 0 && node.status == NODE_UP &&
+            node.availability == AVAILABLE_ACTIVE && filter_global(&service->spec, &node));
+}
+
 /* True if the slot of @task, one of the @n @tasks, is between two of them: @task starts once the
  * one before it has stopped, or it is to end and the scheduler has yet to add the next. */
-static bool is_changing(const struct service *service, const struct task *task,
+static bool is_changing(struct store *store, const struct service *service, const struct task *task,
                         const struct task *tasks, size_t n)
 {
-    const bool gets_next = task->desired == DESIRED_END && service->spec.mode == MODE_REPLICATED &&
-                           !slot_is_unwanted(service, task->slot);
+    const bool gets_next = task->desired == DESIRED_END && is_slot_refilled(store, service, task);
     if ((task->desired != DESIRED_READY && !gets_next) || task->stopped)
         return false;
     for (size_t i = 0; i < n; i++)
@@ -130,9 +147,10 @@ static enum readiness judge_dependency(const struct agent_view *a,
     struct task *tasks;
     const size_t n = list_dependency(a, depends, false, &service, &tasks);
     for (size_t i = 0; i < n; i++) {
-        const enum readiness readiness = is_changing(&service, &tasks[i], tasks, n)
-                                             ? READINESS_COMING
-                                             : judge_task(a, &tasks[i], depends);
+        const enum readiness readiness =
+            is_changing(a->daemon->store, &service, &tasks[i], tasks, n)
+                ? READINESS_COMING
+                : judge_task(a, &tasks[i], depends);
         whole = MAX(whole, readiness);
     }
     record_free_list(&task_type, tasks, n);

@@ -303,6 +303,7 @@ static void open_parcel(struct member *m, const struct parcel *p)
     case BUS_MESH:
     case BUS_ENDPOINTS:
     case BUS_SLEEP:
+    case BUS_TASKS:
         break;
     case BUS_CLOCK:
         clocks_on_message(m->d->member->clocks, p->from, p->data, p->len);

@@ -70,6 +70,20 @@ STAGED_RUN(after_a_power_cut_a_task_waits_for_a_dependency_whose_node_boots_late
     expect(early_starts == 0);
 }
 
+/* The state from before the power cut says that the dependency is healthy. */
+STAGED_RUN(after_a_power_cut_of_all_nodes_a_task_that_boots_first_waits_for_its_dependency)
+{
+    deploy_pair("n2");
+    for (int machine = N1; machine <= N3; machine++)
+        machine_cut_power(machine);
+    machine_start(N3);
+    pass_time(10000);
+    machine_start(N1);
+    machine_start(N2);
+    within(60, serving("app") == 1);
+    expect(early_starts == 0);
+}
+
 static void lose_node_of_both(void)
 {
     form_cluster_of(3);
@@ -123,6 +137,27 @@ STAGED_RUN(a_task_waits_for_a_dependency_whose_task_is_being_replaced)
     succeeds(N1, "restart -d app.db");
     within(20, db->stop_due_ms != 0);
     db->serves = false;
+    succeeds(N1, "kill app.app");
+    within(60, starts == 2);
+    expect(early_starts == 0);
+}
+
+STAGED_RUN(a_task_waits_for_a_global_dependency_whose_drain_was_taken_back)
+{
+    form_cluster_of(3);
+    compose("app",
+            "services:\n"
+            "  db: {image: db, environment: {SERVICE: db, DOES: deaf}, deploy: {mode: global,"
+            " placement: {constraints: [node.hostname == n2]}}}\n"
+            "  app: {image: app, environment: {SERVICE: app}, depends_on: [db],"
+            " deploy: {placement: {constraints: [node.hostname == n3]}}}\n");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    programs_on_start = count_starts;
+    struct box *db = &world->boxes[next_running("db", NULL) - world->boxes];
+    succeeds(N1, "node drain -d n2");
+    within(20, db->stop_due_ms != 0);
+    db->serves = false;
+    succeeds(N1, "node activate n2");
     succeeds(N1, "kill app.app");
     within(60, starts == 2);
     expect(early_starts == 0);
