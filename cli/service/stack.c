@@ -9,6 +9,7 @@
 #include "cli/service/rollout.h"
 #include "cli/service/stop_on_full_disk.h"
 #include "cli/service/wait_with_sidecars.h"
+#include "cluster/api/api_git.h"
 
 enum {
     TIMEOUT_DEFAULT_MS = 300000,
@@ -64,6 +65,19 @@ static void print_kept_secrets(struct cli *cli, const char *stack)
                names.data);
 }
 
+static void warn_of_git_source(struct cli *cli, const char *name)
+{
+    cleanup_of(git_list_reply) struct git_list_reply list = {0};
+    cleanup_free char *stack = str_printf("%.*s", (int)strcspn(name, "."), name);
+    if (cli_call(cli, "git.list", &(struct name_request){stack}, &list, &(struct err){0}) == 0 &&
+        list.sources_n > 0 && !list.sources[0].paused)
+        cli_warn("%s comes from git, so the next commit deploys it again%s; to stop following the "
+                 "repository, run 'wherry git rm %s'",
+                 name,
+                 *str_or_empty(list.sources[0].settings.previews) ? ", and previews go on" : "",
+                 stack);
+}
+
 static int wait_until_gone(struct cli *cli, const struct wait_options *o, const char *name,
                            struct err *err)
 {
@@ -95,6 +109,8 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
         else
             rv = cli_next(cli, words_n, err);
     }
+    for (int i = 0; i < asked; i++)
+        warn_of_git_source(cli, words[i]);
     for (int i = 0; i < asked && rv == 0 && !o->detach; i++)
         if (wait_until_gone(cli, o, words[i], err) < 0)
             rv = cli_next(cli, words_n, err);

@@ -5,6 +5,11 @@
 #include "base/reason.h"
 #include "store/db/internal.h"
 #include "store/quota/stop_previews_for_quota.h"
+#include "store/task/run_once.h"
+
+enum {
+    WORK_WAIT_MAX_MS = 30 * 60 * 1000,
+};
 
 void git_stacks_of(struct store *store, const char *name, struct git_stack **ret, size_t *ret_n)
 {
@@ -101,6 +106,45 @@ char *git_stack_setback(struct store *store, const struct git_stack *row)
         return str_printf("%s; its next commit or 'wherry git sync %s' starts it again",
                           row->yielded, row->source);
     return git_stack_rollback(store, row);
+}
+
+/* Work that has failed before is not waited for. */
+static bool is_at_work(struct store *store, const struct service *service)
+{
+    struct task *tasks;
+    size_t n;
+    bool found = false;
+    store_list(store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    for (const struct task *t = tasks; t && t < tasks + n; t++)
+        found |= task_may_be_working(t) && t->attempts == 0 &&
+                 (mode_is_job(service->spec.mode) || t->state != TASK_RUNNING);
+    record_free_list(&task_type, tasks, n);
+    return found;
+}
+
+char *git_stack_awaited_work(struct store *store, const struct git_stack *row, int64_t now_ms)
+{
+    cleanup_of(stack) struct stack stack = {0};
+    struct service *services;
+    char *work = NULL;
+    size_t n;
+    if (row->state != GIT_PENDING || row->applied || row->forced ||
+        now_ms - row->since_ms >= WORK_WAIT_MAX_MS ||
+        store_find(store, TABLE_STACK, row->name, &stack) < 0)
+        return NULL;
+    store_list(store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
+    for (const struct service *s = services; s && s < services + n && !work; s++) {
+        const bool is_job = mode_is_job(s->spec.mode);
+        /* A deploy stops neither a scheduled run nor a migration. */
+        const bool may_be_cut_off =
+            is_job ? !*str_or_empty(s->spec.job.schedule) && !service_is_migration(s, services, n)
+                   : s->spec.pre_start_n > 0;
+        if (may_be_cut_off && *str_or_empty(s->author.commit) && is_at_work(store, s))
+            work = str_printf("the %s %s.%s", is_job ? "job" : "pre_start steps of", s->stack,
+                              s->name);
+    }
+    record_free_list(&service_type, services, n);
+    return work;
 }
 
 bool git_spec_follows_tag(const struct spec *spec, bool latest)

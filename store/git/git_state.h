@@ -42,6 +42,12 @@ char *git_stack_rollback(struct store *store, const struct git_stack *row);
  * (stop_previews_for_quota.h). Otherwise return NULL. */
 char *git_stack_setback(struct store *store, const struct git_stack *row);
 
+/* If the commit of @row has to wait at @now_ms, return for what, as a new string such as "the job
+ * shop.import". Otherwise return NULL. It waits for the jobs and pre_start steps that an earlier
+ * commit has begun, because it may stop them halfway. It does not if it is forced, or has waited
+ * for half an hour: it may be the fix for work that hangs. */
+char *git_stack_awaited_work(struct store *store, const struct git_stack *row, int64_t now_ms);
+
 /* True if a deploy from git looks up the image tag of @spec in its registry again. If @latest is
  * true, that is also done for an explicit ":latest" tag, except on Docker's official images. Pure.
  */

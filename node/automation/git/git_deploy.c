@@ -20,6 +20,7 @@ enum {
     CLEAN_AGAIN_MS = 1000,
     CLEAN_RETRY_MS = 30000,
     YIELD_PAUSE_MS = 15000,
+    WORK_POLL_MS = 1000,
 };
 
 static struct git_task *task_of(const struct gitops *g, const struct git_stack *row)
@@ -115,6 +116,10 @@ static bool needs_deploy(struct gitops *g, const struct git_source *source,
     if (!*str_or_empty(row->commit) || !*str_or_empty(source->listing) ||
         source->requests != source->answered || awaits_production(g->daemon->store, row))
         return false;
+    cleanup_free char *work =
+        git_stack_awaited_work(g->daemon->store, row, daemon_now_ms(g->daemon));
+    if (work) /* changes of tasks are too frequent to wake this loop */
+        return gitops_is_due(g, clock_boot_ms() + WORK_POLL_MS);
     if (row->state == GIT_FAILED && row->retries > 0)
         return has_come(g, row->since_ms +
                                ((int64_t)RETRY_MS << MIN(row->retries - 1, RETRY_DOUBLINGS_MAX)));

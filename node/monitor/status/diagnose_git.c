@@ -57,6 +57,18 @@ static void note_rollback(struct store *store, const struct git_stack *row, stru
                  "the stack was rolled back, and is not deployed again until a commit changes it");
 }
 
+static void note_awaited_work(struct store *store, const struct git_stack *row, int64_t now_ms,
+                              struct health_reply *to)
+{
+    cleanup_free char *work = git_stack_awaited_work(store, row, now_ms);
+    cleanup_free char *advice =
+        str_printf("to deploy it at once, run 'wherry git sync --force %s'", row->name);
+    if (work)
+        diagnose_add(to, REASON_WAITING_FOR_DEPENDENCY, FINDING_NOTE, KIND, row->name,
+                     git_stack_is_preview(row) ? "" : advice, "commit %.7s waits for %s to finish",
+                     str_or_empty(row->commit), work);
+}
+
 /* A branch that does not deploy is no fault of the cluster. */
 static void judge_stack(struct store *store, const struct git_stack *row, struct health_reply *to)
 {
@@ -121,8 +133,10 @@ void diagnose_git(struct store *store, const struct caller *caller, int64_t now_
     }
     for (size_t i = 0; i < rows_n; i++) {
         size_t first = to->findings_n;
-        if (caller_holds(caller, rows[i].source) || caller_holds(caller, rows[i].name))
+        if (caller_holds(caller, rows[i].source) || caller_holds(caller, rows[i].name)) {
             judge_stack(store, &rows[i], to);
+            note_awaited_work(store, &rows[i], now_ms, to);
+        }
         assign(to, first, rows[i].source);
     }
     record_free_list(&git_source_type, sources, sources_n);

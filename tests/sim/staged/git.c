@@ -2,6 +2,8 @@
 /* Deploys from git, which nobody watches. */
 #include "stage.h"
 
+#include "runtime/container/container.h"
+
 #define CHECKED "healthcheck: {test: [CMD, check], interval: 1s, start_period: 1m}"
 
 enum {
@@ -226,4 +228,60 @@ STAGED_RUN(git_holds_a_commit_that_mounts_an_lfs_pointer)
     expect(lines(succeeds(N1, "git ls"), "keys.env as sops has encrypted it"));
     git_push("app", NULL, str_printf(files, ", volumes: ['./logo.png:/logo.png:ro']", 0));
     expect(lines(exits(1, N1, "git sync app"), "LFS pointer of logo.png.*--force"));
+}
+
+/* --- work that a commit would cut off --------------------------------------------------------- */
+
+static struct box *work;
+
+static void slow_down_work(struct box *box)
+{
+    if (!box->does.runs_once)
+        return;
+    box->does.starts_ms = CALM_MS;
+    work = box;
+    starts++;
+}
+
+static void push_during_work(const char *variables, const char *keys)
+{
+    form_cluster_of(1);
+    push(variables, keys);
+    succeeds(N1, "git add --interval 10s app https://git.test/app");
+    programs_on_start = slow_down_work;
+    push(variables, keys);
+    within(60, starts == 1);
+    push(variables, keys);
+    pass_time(CALM_MS - 10000);
+    expect(starts == 1 && work->status == CONTAINER_RUNNING);
+    expect(lines(wherry(N1, "status")->output, "commit 0003000 waits for .*app.web"));
+}
+
+STAGED_RUN(git_lets_a_job_finish_before_the_next_commit)
+{
+    push_during_work("DOES: once", "deploy: {mode: replicated-job}");
+    within(30, starts == 2);
+    expect(lines(succeeds(N1, "job runs --format {state} app.web"), "^succeeded$") == 2);
+}
+
+STAGED_RUN(git_lets_a_pre_start_step_finish_before_the_next_commit)
+{
+    push_during_work("", "pre_start: [{command: [migrate]}]");
+    within(30, starts == 2);
+}
+
+STAGED_RUN(git_sync_with_force_does_not_wait_for_a_job)
+{
+    push_during_work("DOES: once", "deploy: {mode: replicated-job}");
+    wherry_start(N1, "git sync --force app");
+    within(8, starts == 2);
+}
+
+STAGED_RUN(rm_says_that_git_will_deploy_the_stack_again)
+{
+    add_source("");
+    compose("other", "services: {web: {image: web}}");
+    succeeds(N1, "deploy -f other/compose.yaml");
+    expect(!lines(succeeds(N1, "rm other"), "git"));
+    expect(lines(succeeds(N1, "rm app"), "next commit deploys it again.*'wherry git rm app'"));
 }
