@@ -10,8 +10,9 @@ char *current_project_stack(const char *service, char **ret_image)
     struct compose_errors errors = {0};
     if (ret_image)
         *ret_image = NULL;
-    int rv = compose_load(&(struct compose_options){.services = &service, .services_n = 1},
-                          &project, &errors);
+    int rv =
+        compose_load(&(struct compose_options){.services = &service, .services_n = service != NULL},
+                     &project, &errors);
     compose_errors_release(&errors);
     if (rv < 0)
         return NULL;

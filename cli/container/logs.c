@@ -8,6 +8,7 @@
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/common/current_project.h"
 #include "cli/common/moment.h"
 #include "cli/common/resolve.h"
 #include "cli/container/logfollow.h"
@@ -266,7 +267,7 @@ static int run_logs(struct cli *cli, const void *options, int words_n, char **wo
                     struct err *err)
 {
     const struct logs_options *o = options;
-    size_t n = (size_t)words_n;
+    const size_t n = words_n > 0 ? (size_t)words_n : 1;
     struct log_printer printer;
     bool several = false;
     int64_t since_ms = 0, until_ms = 0, now = clock_wall_ms();
@@ -278,7 +279,11 @@ static int run_logs(struct cli *cli, const void *options, int words_n, char **wo
         return err->code;
     cleanup_free char **names = mem_alloc(n, sizeof(char *));
     cli->stale = true; /* logs are to be read also when there is no leader */
-    for (size_t i = 0; i < n && rv == 0; i++) {
+    if (words_n == 0 && !(names[0] = current_project_stack(NULL, NULL)))
+        return err_set(
+            err, ERR_INVALID,
+            "name a service, task or stack: this directory has no Compose file, or an invalid one");
+    for (int i = 0; i < words_n && rv == 0; i++) {
         rv = resolve_name(cli, words[i], RESOLVE_STACK_OR_SERVICE, &names[i], err);
         several = several || (rv == 0 && !same_stack(names[0], names[i]));
     }
@@ -297,13 +302,13 @@ static int run_logs(struct cli *cli, const void *options, int words_n, char **wo
 
 const struct command command_logs = {
     .name = "logs",
-    .usage = "[OPTIONS] SERVICE | TASK | STACK...",
+    .usage = "[OPTIONS] [SERVICE | TASK | STACK...]",
     .summary = "show the logs of services",
     .details = "Show the logs of services' tasks from all nodes, in chronological order. That\n"
                "includes the earlier tasks that 'wherry ps -a' lists, such as those of a failed\n"
                "update. A node that is not responding is reported on stderr, and the exit status\n"
                "is 1 if a task may still run there. TIME is 10m (ago), 2026-11-27T10:00 or a\n"
-               "Unix timestamp.",
+               "Unix timestamp. Without a name, show the stack of the Compose file here.",
     .examples = "  wherry logs shop.web\n"
                 "  wherry logs -f --tail 10 shop.web shop.worker\n"
                 "  wherry logs --since 10m shop.web.2\n",
@@ -324,7 +329,6 @@ const struct command command_logs = {
             ARG_END,
         },
     .options_size = sizeof(struct logs_options),
-    .words_min = 1,
     .words_max = -1,
     .run = run_logs,
 };

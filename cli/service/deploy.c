@@ -381,18 +381,17 @@ static int wait_deployed(struct cli *cli, const struct deploy_options *o,
     cleanup_free char **names = mem_alloc(request->services_n, sizeof(char *));
     for (size_t i = 0; i < request->services_n; i++)
         names[i] = str_printf("%s.%s", request->name, request->services[i].name);
-    int rv = rollout_wait(
-        cli,
-        &(struct rollout_request){.filter = request->name,
-                                  .names = (const char *const *)names,
-                                  .names_n = request->services_n,
-                                  .removed = request->prune,
-                                  .index = reply->index,
-                                  .changed = changed,
-                                  .deploy = reply,
-                                  .timeout_ms = o->timeout_ms ? o->timeout_ms : TIMEOUT_DEFAULT_MS,
-                                  .what = "The deploy"},
-        err);
+    int rv = rollout_wait(cli,
+                          &(struct rollout_request){.filter = request->name,
+                                                    .names = (const char *const *)names,
+                                                    .names_n = request->services_n,
+                                                    .removed = request->prune,
+                                                    .index = reply->index,
+                                                    .changed = changed,
+                                                    .deploy = reply,
+                                                    .timeout_ms = o->timeout_ms,
+                                                    .what = "The deploy"},
+                          err);
     for (size_t i = 0; i < request->services_n; i++)
         free(names[i]);
     return rv;
@@ -599,7 +598,7 @@ const struct command command_deploy = {
             ARG_OPTION(struct deploy_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
                        "only show what would change, like 'wherry plan'"),
             ARG_OPTION(struct deploy_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
-                       "how long to wait (default 5m)"),
+                       "how long to wait (default 5m without progress)"),
             ARG_END,
         },
     .options_size = sizeof(struct deploy_options),

@@ -92,7 +92,7 @@ static int add_word(struct cli *cli, const char *word, const char *action, struc
 }
 
 static int wait_for_all(struct cli *cli, const struct hand_options *o, const struct names *names,
-                        const char *what, struct err *err)
+                        bool is_start, const char *what, struct err *err)
 {
     if (o->detach)
         return 0;
@@ -101,7 +101,8 @@ static int wait_for_all(struct cli *cli, const struct hand_options *o, const str
         &(struct rollout_request){.filter = names->n == 1 ? names->items[0] : "",
                                   .names = (const char *const *)names->items,
                                   .names_n = names->n,
-                                  .timeout_ms = o->timeout_ms ? o->timeout_ms : TIMEOUT_DEFAULT_MS,
+                                  .is_scale = is_start,
+                                  .timeout_ms = o->timeout_ms,
                                   .what = what},
         err);
 }
@@ -164,7 +165,7 @@ static int act_on_all(struct cli *cli, const struct hand_options *o, const char 
     for (size_t i = 0; i < names.n && rv == 0 && str_equal(action, "restart"); i++)
         edited_files_warn(cli, names.items[i]);
     if (rv == 0 && names.n > 0)
-        rv = wait_for_all(cli, o, &names, what, err);
+        rv = wait_for_all(cli, o, &names, str_equal(action, "start"), what, err);
     names_release(&names);
     return rv;
 }
@@ -439,7 +440,7 @@ static int run_rollback(struct cli *cli, const void *options, int words_n, char 
     for (size_t i = 0; i < all.stack.services_n && rv == 0; i++)
         rv = check_not_deployed_since(cli, &all.stack.services[i], err);
     if (rv == 0)
-        rv = wait_for_all(cli, &o->hand, &all.names, "The rollback", err);
+        rv = wait_for_all(cli, &o->hand, &all.names, false, "The rollback", err);
     record_release(&service_list_reply_type, &all.stack);
     names_release(&all.names);
     free(all.revisions);

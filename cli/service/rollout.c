@@ -7,6 +7,8 @@
 #include "cli/service/service_state.h"
 #include "store/spec/lifecycle.h"
 
+#include <sys/param.h>
+
 enum {
     EXIT_NOT_RUN = 126, /* as shells have it: the command cannot be run … */
     EXIT_NOT_FOUND = 127,
@@ -208,14 +210,25 @@ static void judge_stuck(struct rollout *r, const struct evidence *e, int64_t now
     if (t->id != 0 && *str_or_empty(t->image) && !strstr(t->message, t->image))
         snprintf(r->reason, sizeof(r->reason), "%s on %s (image %s): %s", t->name, t->node,
                  t->image, t->message);
-    if (now_ms - r->stuck_since_ms >= ROLLOUT_STUCK_MS)
+    if (now_ms - r->stuck_since_ms >= ROLLOUT_STUCK_MS && r->old_pull_ms == 0)
         r->verdict = VERDICT_FAILED;
 }
 
-/* The leader has given up on the rollout, for now or for good. */
-static void judge_state(struct rollout *r, const struct service_info *s)
+/* A pull that had failed before the command may work at the node's next try. The leader then
+ * resumes a rollout that has paused for it. */
+static bool awaits_pull(struct rollout *r, const struct evidence *e, int64_t now_ms)
 {
-    bool paused = str_equal(s->state, "paused");
+    if (e->failed || e->ended || e->unhealthy || r->is_last ||
+        (e->unready && e->unready->state_ms > r->old_pull_ms) ||
+        now_ms - r->since_ms >= ROLLOUT_PULL_AGAIN_MS)
+        r->old_pull_ms = 0;
+    return r->old_pull_ms != 0;
+}
+
+/* The leader has given up on the rollout, for now or for good. */
+static void judge_state(struct rollout *r, const struct service_info *s, bool ignores_pause)
+{
+    bool paused = str_equal(s->state, "paused") && !ignores_pause;
     bool back = s->revision > r->revision && str_starts(str_or_empty(s->rollout), "roll") &&
                 (r->is_deploy || !is_stopped(s));
     if (!paused && !back)
@@ -378,6 +391,8 @@ static bool is_good(const struct rollout *r, const struct service_info *s, const
     bool job = str_ends(s->mode, "-job");
     if (is_stopped(s))
         return s->running == 0 && e->ending == 0;
+    if (r->is_scale && str_equal(s->state, "paused"))
+        return e->steady >= s->replicas && e->ending == 0;
     if (r->is_scale && e->depends && e->old > 0)
         return e->steady == s->replicas && e->ending == 0 && s->running <= s->replicas;
     if (s->removed || e->old > 0 || e->unfit || e->depends)
@@ -432,7 +447,8 @@ static const char *word_of(const struct rollout *r, const struct service_info *s
     return r->updating && str_equal(s->state, "updating") ? "" : s->state;
 }
 
-static void describe(struct rollout *r, const struct service_info *s, const struct evidence *e)
+static void describe(struct rollout *r, const struct service_info *s, const struct evidence *e,
+                     int64_t now_ms)
 {
     bool job = str_ends(s->mode, "-job");
     bool going = r->verdict == VERDICT_GOING;
@@ -458,16 +474,43 @@ static void describe(struct rollout *r, const struct service_info *s, const stru
     }
     if (going && r->cause[0]) /* of a failure the end tells */
         buf_printf(&line, "  %s", r->cause);
+    else if (going && is_rolling(s) && *str_or_empty(s->message) &&
+             now_ms - r->updated_ms >= ROLLOUT_QUIET_MS)
+        buf_printf(&line, "  %s", s->message);
     str_fill(r->line, sizeof(r->line), str_or_empty(line.data));
 }
 
 static void begin(struct rollout *r, const struct task_info *tasks, size_t n, int64_t now_ms)
 {
-    r->since_ms = now_ms;
-    for (size_t i = 0; i < n; i++)
-        if (str_equal(tasks[i].service, r->name) && is_current(&tasks[i], r->revision) &&
-            tasks[i].restarts > r->restarts)
-            r->restarts = tasks[i].restarts;
+    r->since_ms = r->updated_ms = now_ms;
+    for (const struct task_info *t = tasks; t && t < tasks + n; t++) {
+        if (!str_equal(t->service, r->name) || !is_current(t, r->revision))
+            continue;
+        r->restarts = MAX(r->restarts, t->restarts);
+        if (reason_parse(t->reason) == REASON_PULL_FAILED)
+            r->old_pull_ms = MAX(r->old_pull_ms, t->state_ms);
+    }
+}
+
+/* Returns true if somebody has asked for something else since the deploy. */
+static bool judge_overtaken(struct rollout *r, const struct service_info *s, bool was_done)
+{
+    const bool is_wanted =
+        !(s->stopped && !s->left_stopped) && (s->replicas > 0 || !str_equal(s->mode, "replicated"));
+    if (r->is_deploy && s->revision > r->revision && str_equal(s->cause, CAUSE_DEPLOYED))
+        snprintf(r->reason, sizeof(r->reason),
+                 "a later deploy replaced this one before %.80s was ready", r->name);
+    else if (r->is_deploy && r->was_wanted && !is_wanted)
+        snprintf(r->reason, sizeof(r->reason), "%.80s was %s before it was ready", r->name,
+                 s->stopped ? "stopped" : "scaled to 0");
+    r->was_wanted |= is_wanted;
+    if (!r->reason[0])
+        return false;
+    r->replaced = !was_done;
+    r->verdict = was_done ? VERDICT_DONE : VERDICT_FAILED;
+    if (r->replaced)
+        str_fill(r->line, sizeof(r->line), is_wanted ? "replaced by a later deploy" : "stopped");
+    return true;
 }
 
 void rollout_judge(struct rollout *r, const struct service_info *s, const struct task_info *tasks,
@@ -488,12 +531,11 @@ void rollout_judge(struct rollout *r, const struct service_info *s, const struct
         snprintf(r->line, sizeof(r->line), "gone");
         return;
     }
-    if (r->is_deploy && s->revision > r->revision && str_equal(s->cause, CAUSE_DEPLOYED)) {
-        r->replaced = !was_done;
-        r->verdict = was_done ? VERDICT_DONE : VERDICT_FAILED;
-        if (r->replaced)
-            snprintf(r->line, sizeof(r->line), "replaced by a later deploy");
+    if (judge_overtaken(r, s, was_done))
         return;
+    if (s->updated > r->most_updated) {
+        r->most_updated = s->updated;
+        r->updated_ms = now_ms;
     }
     r->patient = s->spec.lifecycle.patient;
     r->starting = false;
@@ -509,12 +551,20 @@ void rollout_judge(struct rollout *r, const struct service_info *s, const struct
         e = (struct evidence){.ending = e.ending};
     else if (is_stopped(s))
         e = (struct evidence){.ending = e.ending, .waiting = e.waiting};
+    /* The old revision serves for a start or a scale, unless a new task has taken its place. */
+    bool ignores_pause =
+        r->is_scale && str_equal(s->state, "paused") &&
+        (e.steady >= s->replicas || !(e.failed || e.ended || e.unhealthy || e.again));
+    if (ignores_pause)
+        e = (struct evidence){
+            .old = e.old, .ending = e.ending, .steady = e.steady, .unfit = e.unfit};
+    ignores_pause |= awaits_pull(r, &e, now_ms) && !str_equal(s->rollout_message, CAUSE_MANUAL);
     judge_ended(r, &e);
     r->updating |= e.old > 0;
     judge_tasks(r, str_ends(s->mode, "-job"), &e, now_ms);
     judge_run(r, s, &e);
     judge_unhealthy(r, s, e.unhealthy, now_ms);
-    judge_state(r, s);
+    judge_state(r, s, ignores_pause);
     if (!r->back) /* or the current tasks are those of the revision before */
         note_culprit(r, &e);
     bool good = r->verdict == VERDICT_GOING && is_good(r, s, &e, now_ms);
@@ -523,5 +573,5 @@ void rollout_judge(struct rollout *r, const struct service_info *s, const struct
     if (!good)
         judge_deadline(r, s, &e, now_ms);
     keep_cause(r);
-    describe(r, s, &e);
+    describe(r, s, &e, now_ms);
 }

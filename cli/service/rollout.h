@@ -41,6 +41,8 @@ enum {
     ROLLOUT_STEADY_MS = 700,        /* without a health check */
     ROLLOUT_STEADY_AGAIN_MS = 3000, /* … when it has ended before */
     ROLLOUT_UNHEALTHY_MS = 30000,
+    ROLLOUT_PULL_AGAIN_MS = 35000, /* a node repeats a failed pull within this */
+    ROLLOUT_QUIET_MS = 3000,       /* a shorter wait between two tasks is not explained */
 };
 
 enum rollout_verdict {
@@ -56,10 +58,12 @@ struct rollout {
     bool changed;               /* set by the caller: its tasks may have just started */
     int64_t unhealthy_since_ms; /* a new task is unhealthy since then; 0: none is */
     bool is_deploy;             /* set by the caller: only @revision counts */
-    bool is_scale; /* set by the caller: an update that waits for a dependency does not count */
-    bool moved;    /* not all ran at the first look */
-    bool updating; /* there were tasks of an older revision */
-    bool ends;     /* a task has ended since then that was to run on */
+    bool is_scale;       /* set by the caller: an update that is paused or waits does not count */
+    bool is_last;        /* set by the caller: there is no time for another look */
+    bool was_wanted;     /* it was to run tasks at an earlier look */
+    bool moved;          /* not all ran at the first look */
+    bool updating;       /* there were tasks of an older revision */
+    bool ends;           /* a task has ended since then that was to run on */
     int64_t ended_task;  /* the first that has; 0: none */
     int64_t ended_slot;  /* … and its slot */
     bool alone;          /* set by the caller: no other service is on its way up */
@@ -67,15 +71,17 @@ struct rollout {
     bool excused;        /* set by the caller: another service is starting */
     int64_t excused_run; /* the last run of a task that began while that was so */
     bool patient;
-    int64_t most_steady;    /* the most tasks that have served at once */
-    int64_t progress_ms;    /* when that last grew, or the service last waited for another */
+    int64_t most_steady; /* the most tasks that have served at once */
+    int64_t progress_ms; /* when that last grew, or the service last waited for another */
+    int64_t most_updated, updated_ms; /* the same for the tasks of the newest revision */
+    int64_t old_pull_ms;    /* of a failed pull from before the first look, until it is retried */
     int64_t restarts;       /* of a task, at most, at the first look */
     int64_t revision;       /* set by the caller, or else that of the first look */
     int64_t stuck_since_ms; /* 0: it is not */
     int64_t stuck_task;     /* the task that cannot be prepared, 0: no node fits */
     enum rollout_verdict verdict;
     bool back;        /* VERDICT_FAILED: the revision before has come back */
-    bool replaced;    /* VERDICT_FAILED: a later deploy came before this one was done */
+    bool replaced;    /* VERDICT_FAILED: a later deploy or a stop came first, as @reason says */
     int64_t culprit;  /* VERDICT_FAILED: the task whose log may say why; 0: none was seen */
     char reason[400]; /* why it is not done; "" for no special reason */
     char cause[400];  /* the reason of the line, which stays when a task starts anew */
@@ -96,17 +102,17 @@ struct rollout_request {
     int64_t index;                     /* of the change waited for, or 0 */
     bool changed;                      /* that change may have started tasks */
     const struct deploy_reply *deploy; /* if it is a deploy, which a later one may replace */
-    bool is_scale;                     /* it has changed only the number of replicas */
+    bool is_scale;                     /* it has only started or scaled services */
     bool may_be_removed;               /* a service that is removed meanwhile has not failed */
-    int64_t timeout_ms;
-    const char *what; /* for messages: "the deploy" */
-    bool *ret_away;   /* of what was removed, tasks are left on members that are down; or NULL */
+    int64_t timeout_ms;                /* 0: five minutes in which no further task is updated */
+    const char *what;                  /* for messages: "the deploy" */
+    bool *ret_away; /* of what was removed, tasks are left on members that are down; or NULL */
     bool (*is_canceled)(void); /* ends the wait with ERR_CANCELED; may be NULL */
 };
 
 /* Wait and show. 0 when all is done; ERR_FAILED, or ERR_TIMEOUT when the time is over, after the
- * reasons were printed; ERR_CONFLICT if a later deploy has replaced the change; or the error of the
- * call. */
+ * reasons were printed; ERR_CONFLICT if a later deploy or a stop has overtaken the change; or the
+ * error of the call. */
 int rollout_wait(struct cli *cli, const struct rollout_request *request, struct err *err);
 
 #endif

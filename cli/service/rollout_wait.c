@@ -12,7 +12,8 @@
 enum {
     TURN_MS = 1000, /* judged again after this even when nothing changed */
     STEADY_TURN_MS = 150,
-    PAUSE_MS = 100,  /* at least, between two looks at a busy cluster */
+    PAUSE_MS = 100, /* at least, between two looks at a busy cluster */
+    TIMEOUT_DEFAULT_MS = 300000,
     AWAY_MS = 20000, /* so long may the member be away */
 };
 
@@ -26,7 +27,9 @@ struct waiting {
     int64_t away_since_ms; /* 0: the member answers */
     bool steadying;        /* something runs and may soon count as done */
     bool away;             /* what is removed has tasks on members that are down */
-    int width;             /* of the longest name so far */
+    char **lines;          /* of this look */
+    size_t lines_n;
+    int width; /* of the longest name so far */
 };
 
 static void sleep_ms(int64_t ms)
@@ -79,23 +82,6 @@ static bool is_waited_for(const struct rollout_request *request, const char *nam
 /* --- what is shown -----------------------------------------------------------------------------
  */
 
-struct lines {
-    char **items;
-    size_t n;
-};
-
-static void add_line(struct lines *lines, char *owned)
-{
-    ARRAY_ADD(lines->items, lines->n) = owned;
-}
-
-static void lines_release(struct lines *lines)
-{
-    for (size_t i = 0; i < lines->n; i++)
-        free(lines->items[i]);
-    free(lines->items);
-}
-
 static bool is_leaving(const struct waiting *w, const struct service_info *s)
 {
     return s->removed && !is_waited_for(w->request, s->name);
@@ -138,7 +124,7 @@ static int64_t count_left(const struct look *look, const struct service_info *s,
 
 /* Services that go away: those that a deploy prunes, or all. Nobody waits for members that are
  * down. Returns how many are to be waited for. */
-static size_t add_removed(struct waiting *w, const struct look *look, struct lines *lines)
+static size_t add_removed(struct waiting *w, const struct look *look)
 {
     size_t n = 0;
     for (size_t i = 0; i < look->services.services_n; i++) {
@@ -149,15 +135,14 @@ static size_t add_removed(struct waiting *w, const struct look *look, struct lin
             continue;
         int64_t left = count_left(look, s, &away, &nodes);
         if (left == 0 && away > 0) {
-            add_line(lines, str_printf("%-*s  removed; %" PRId64
-                                       " task%s on %s, which is down, stop%s when it is back up",
-                                       w->width, s->name, away, away == 1 ? "" : "s", nodes.data,
-                                       away == 1 ? "s" : ""));
+            LIST_ADD(w->lines) = str_printf(
+                "%-*s  removed; %" PRId64 " task%s on %s, which is down, stop%s when it is back up",
+                w->width, s->name, away, away == 1 ? "" : "s", nodes.data, away == 1 ? "s" : "");
             w->away = true;
             continue;
         }
-        add_line(lines, str_printf("%-*s  removing, %" PRId64 " task%s left", w->width, s->name,
-                                   left, left == 1 ? "" : "s"));
+        LIST_ADD(w->lines) = str_printf("%-*s  removing, %" PRId64 " task%s left", w->width,
+                                        s->name, left, left == 1 ? "" : "s");
         n++;
     }
     return n;
@@ -193,10 +178,14 @@ static bool is_excused(const struct waiting *w, const struct rollout *r)
     return false;
 }
 
+static int64_t left_ms(const struct waiting *w)
+{
+    return w->start_ms + (w->request->timeout_ms ?: TIMEOUT_DEFAULT_MS) - clock_boot_ms();
+}
+
 static struct tally judge(struct waiting *w, const struct look *look)
 {
     struct tally tally = {0};
-    struct lines lines = {0};
     int64_t now = clock_boot_ms();
     fit_width(w, look);
     w->steadying = false;
@@ -204,34 +193,49 @@ static struct tally judge(struct waiting *w, const struct look *look)
         struct rollout *r = &w->rollouts[i];
         r->alone = is_alone(w, r);
         r->excused = is_excused(w, r);
-        rollout_judge(r, find_service(look, r->name), look->tasks.tasks, look->tasks.tasks_n, now);
+        r->is_last = left_ms(w) <= TURN_MS;
         const struct service_info *s = find_service(look, r->name);
+        rollout_judge(r, s, look->tasks.tasks, look->tasks.tasks_n, now);
+        if (w->request->timeout_ms == 0 && r->updated_ms > w->start_ms)
+            w->start_ms = r->updated_ms;
         if (w->request->may_be_removed && (!s || s->removed))
             r->verdict = VERDICT_DONE;
-        add_line(&lines, str_printf("%-*s  %s", w->width, r->name, r->line));
+        LIST_ADD(w->lines) = str_printf("%-*s  %s", w->width, r->name, r->line);
         tally.failed += r->verdict == VERDICT_FAILED;
         tally.going += r->verdict == VERDICT_GOING;
         w->steadying |= r->verdict == VERDICT_GOING && r->good_since_ms != 0;
     }
     w->away = false;
     if (w->request->removed || w->request->gone)
-        tally.going += add_removed(w, look, &lines);
+        tally.going += add_removed(w, look);
     tally.is_back =
         w->request->gone && look->services.services_n > 0 && tally.going == 0 && !w->away;
-    progress_show(&w->progress, lines.items, lines.n);
-    lines_release(&lines);
+    progress_show(&w->progress, w->lines, w->lines_n);
+    while (w->lines_n > 0)
+        free(w->lines[--w->lines_n]);
     return tally;
 }
 
-static void explain_failure(struct waiting *w, const struct look *look, const struct rollout *r)
+/* Show how far the rollout of @r is, or with @advises what undoes it, if it has one. */
+static void explain_rollout(struct waiting *w, const struct rollout *r, bool advises)
 {
-    const struct service_info *s = find_service(look, r->name);
+    cleanup_of(why_reply) struct why_reply why = {0};
+    cli_call(w->cli, "service.why", &(struct filter_request){.name = r->name}, &why,
+             &(struct err){0});
+    for (const struct why_item *item = why.items; item && item < why.items + why.items_n; item++) {
+        if (str_equal(item->state, "rollout") && !advises)
+            cli_warn("%s: %s", r->name, item->cause);
+        else if (str_equal(item->state, "rollout") && *str_or_empty(item->advice))
+            cli_warn("%s", item->advice);
+    }
+}
+
+static void explain_failure(struct waiting *w, const struct rollout *r)
+{
     cli_warn("%s", r->reason);
     if (r->culprit != 0 || r->back)
         log_tail_print(w->cli, r->name, r->revision, r->culprit);
-    if (s && (str_equal(s->rollout, "paused") || str_equal(s->rollout, "updating")))
-        cli_warn("run 'wherry rollback %.*s' to return to the previous revision",
-                 (int)strcspn(r->name, s->migration ? "." : ""), r->name);
+    explain_rollout(w, r, true);
 }
 
 /* An entry script that failed halfway often skips the rest of its work the second time. */
@@ -265,14 +269,12 @@ static int say_failed(struct waiting *w, const struct look *look, const struct t
     size_t back = 0;
     for (size_t i = 0; i < w->request->names_n; i++)
         if (w->rollouts[i].replaced)
-            return err_set(err, ERR_CONFLICT,
-                           "a later deploy replaced this one before %.80s was ready; see 'wherry "
-                           "service history %.80s'",
-                           w->rollouts[i].name, w->rollouts[i].name);
+            return err_set(err, ERR_CONFLICT, "%.130s; see 'wherry service history %.80s'",
+                           w->rollouts[i].reason, w->rollouts[i].name);
     for (size_t i = 0; i < w->request->names_n; i++) {
         const struct rollout *r = &w->rollouts[i];
         if (r->verdict == VERDICT_FAILED)
-            explain_failure(w, look, r);
+            explain_failure(w, r);
         else
             warn_of_recovery(w, look, r->name);
         back += r->verdict == VERDICT_FAILED && r->back;
@@ -293,15 +295,19 @@ static int say_timeout(struct waiting *w, struct err *err)
     char after[UNITS_TEXT];
     for (size_t i = 0; i < w->request->names_n; i++) {
         const struct rollout *r = &w->rollouts[i];
-        if (r->verdict == VERDICT_GOING && (r->reason[0] || r->cause[0]))
+        if (r->verdict != VERDICT_GOING)
+            continue;
+        explain_rollout(w, r, false);
+        if (r->cause[0])
             cli_warn("%s", r->reason[0] ? r->reason : r->cause);
-        if (r->verdict == VERDICT_GOING && r->culprit != 0)
+        if (r->culprit != 0)
             log_tail_print(w->cli, r->name, r->revision, r->culprit);
     }
     return err_set(err, ERR_TIMEOUT,
-                   "timed out after %s. %s continues in the background; run 'wherry why' to see "
+                   "timed out after %s%s. %s continues in the background; run 'wherry why' to see "
                    "what it is waiting for",
-                   units_duration(w->request->timeout_ms, after), w->request->what);
+                   units_duration(w->request->timeout_ms ?: TIMEOUT_DEFAULT_MS, after),
+                   w->request->timeout_ms ? "" : " without progress", w->request->what);
 }
 
 /* The member may be away for a moment: it restarts, or a leader is being elected. */
@@ -316,11 +322,6 @@ static int on_call_failed(struct waiting *w, struct err *err)
         return err->code;
     sleep_ms(TURN_MS / 2);
     return 0;
-}
-
-static int64_t left_ms(const struct waiting *w)
-{
-    return w->start_ms + w->request->timeout_ms - clock_boot_ms();
 }
 
 /* Returns once something may have changed. */
@@ -401,5 +402,6 @@ int rollout_wait(struct cli *cli, const struct rollout_request *request, struct 
     if (request->ret_away)
         *request->ret_away = w.away;
     free(w.rollouts);
+    free(w.lines);
     return rv;
 }

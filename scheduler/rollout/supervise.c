@@ -12,13 +12,31 @@
 
 #include <sys/param.h>
 
+/* The start of the message of a pause that ends by itself. It is stored and compared, so it must
+ * not be reworded. */
+#define PAUSED_UNTIL_READY "retrying: "
+
+/* True until the node of @task has all that the task needs to start. */
+static bool is_unprepared(const struct task *task)
+{
+    return task->run == 0 && !task->ready && !task_is_terminal(task->state);
+}
+
+/* When @task has failed if it is still unprepared. A node pauses for up to HELD_PATIENCE_MS between
+ * pulls, so an earlier failure does not show that the registry is still away. */
+static int64_t patience_end_ms(const struct task *task)
+{
+    const int64_t end_ms = task->created_ms + HELD_PATIENCE_MS;
+    return task_cannot_pull(task) && task->state_ms < end_ms ? end_ms + HELD_PATIENCE_MS : end_ms;
+}
+
 static bool has_failed(const struct task *task, int64_t now_ms)
 {
     if (task->desired == DESIRED_READY && reason_parse(task->reason) == REASON_VOLUME_MOVE_FAILED)
         return false; /* that says nothing about its revision */
     if (task->desired == DESIRED_READY || task_cannot_pull(task))
-        return task->state == TASK_FAILED || (task->state == TASK_WAITING && !task->ready &&
-                                              now_ms - task->created_ms >= HELD_PATIENCE_MS);
+        return task->state == TASK_FAILED ||
+               (task->state == TASK_WAITING && !task->ready && now_ms >= patience_end_ms(task));
     switch (task->state) {
     case TASK_FAILED:
         return true;
@@ -29,8 +47,9 @@ static bool has_failed(const struct task *task, int64_t now_ms)
     case TASK_NEW:
     case TASK_FETCHING:
     case TASK_CREATING:
-    case TASK_STARTING:
         return task->attempts > 1;
+    case TASK_STARTING: /* before its first run, the attempts were those to prepare it */
+        return task->attempts > 1 && task->run > 1;
     case TASK_COMPLETE:
     case TASK_ENDED:
         return false;
@@ -40,9 +59,9 @@ static bool has_failed(const struct task *task, int64_t now_ms)
 
 void supervise_count(struct rollout_tally *tally, const struct task *task, int64_t now_ms)
 {
-    int64_t patience_ms = task->created_ms + HELD_PATIENCE_MS;
-    if (task->desired == DESIRED_READY && !task->ready && now_ms < patience_ms &&
-        (tally->patience_ms == 0 || patience_ms < tally->patience_ms))
+    int64_t patience_ms = patience_end_ms(task);
+    if ((task->desired == DESIRED_READY || task_cannot_pull(task)) && !task->ready &&
+        now_ms < patience_ms && (tally->patience_ms == 0 || patience_ms < tally->patience_ms))
         tally->patience_ms = patience_ms;
     if (task->stopped &&
         task->desired == DESIRED_RUN) /* it has not failed, and is not on its way */
@@ -53,12 +72,15 @@ void supervise_count(struct rollout_tally *tally, const struct task *task, int64
     const bool serves = (task_is_healthy(task) && !relapses) || task->state == TASK_COMPLETE;
     const bool advances = !tally->patient || (serves && !*str_or_empty(task->last_failure));
     tally->unsettled += !serves;
+    tally->unprepared += is_unprepared(task);
+    tally->recovering += *str_or_empty(task->last_failure) && !has_failed(task, now_ms);
     tally->progress_ms = MAX(tally->progress_ms, advances ? task->state_ms : task->created_ms);
     if (task_is_held(task)) { /* the rollout's deadline waits too */
         tally->newest_ms = tally->progress_ms = now_ms;
         tally->kept_stopped = true;
     } else if (relapses || has_failed(task, now_ms)) {
         tally->failed++;
+        tally->crashed += !is_unprepared(task);
         tally->culprit = task;
     }
     if (task->state_ms > tally->newest_ms)
@@ -103,7 +125,7 @@ static bool is_rollback_harmful(const struct view *view, const struct service *s
 }
 
 /* The rollout failed for @reason: true when it goes on all the same. */
-static bool on_failure(struct slots *slots, const char *reason)
+static bool on_failure(struct slots *slots, const struct rollout_tally *tally, const char *reason)
 {
     const struct service *service = slots_service(slots);
     const struct view *view = slots->planner->view;
@@ -115,13 +137,26 @@ static bool on_failure(struct slots *slots, const char *reason)
         failure = FAILURE_PAUSE;
     if (failure == FAILURE_CONTINUE)
         return true;
+    const char *until = tally->unprepared > 0 && tally->crashed == 0 ? PAUSED_UNTIL_READY : "";
     if (back)
-        planner_rollout(slots->planner, service, ROLLOUT_ROLLBACK_PAUSED, "%s", reason);
+        planner_rollout(slots->planner, service, ROLLOUT_ROLLBACK_PAUSED, "%s%s", until, reason);
     else if (failure == FAILURE_ROLLBACK && service->stable_revision > 0)
         planner_rollout(slots->planner, service, ROLLOUT_ROLLING_BACK, "%s", reason);
     else
-        planner_rollout(slots->planner, service, ROLLOUT_PAUSED, "%s", reason);
+        planner_rollout(slots->planner, service, ROLLOUT_PAUSED, "%s%s", until, reason);
     return false;
+}
+
+/* The revision had not failed, because it had not run. If it does now, the rollout fails again. A
+ * task that runs between two crashes would pass for one that serves, so its next end is awaited. */
+static void resume_when_prepared(struct slots *slots, const struct rollout_tally *tally)
+{
+    const struct service *service = slots_service(slots);
+    if (str_starts(str_or_empty(service->rollout_message), PAUSED_UNTIL_READY) && tally->started &&
+        tally->unprepared == 0 && tally->recovering == 0)
+        planner_rollout(
+            slots->planner, service,
+            service->rollout == ROLLOUT_PAUSED ? ROLLOUT_UPDATING : ROLLOUT_ROLLING_BACK, "%s", "");
 }
 
 static bool too_many_failed(const struct slots *slots, const struct rollout_tally *tally)
@@ -182,6 +217,8 @@ bool supervise(struct slots *slots, const struct rollout_tally *tally)
     struct planner *planner = slots->planner;
     const struct service *service = slots_service(slots);
     char reason[sizeof(((struct step *)0)->reason)];
+    if (rollout_is_paused(service))
+        resume_when_prepared(slots, tally);
     if (!is_going(service))
         return !rollout_is_paused(service);
     /* It must not end for lack of tasks to replace, or the next ones would skip the wait. */
@@ -200,7 +237,7 @@ bool supervise(struct slots *slots, const struct rollout_tally *tally)
                  *summary                           ? cause
                  : task->health == HEALTH_UNHEALTHY ? "unhealthy"
                                                     : task_state_names[task->state]);
-        if (!on_failure(slots, reason))
+        if (!on_failure(slots, tally, reason))
             return false;
     }
     bool settled = (!waits && tally->unsettled <= tally->failed) || service->stopped;
@@ -224,5 +261,5 @@ bool supervise(struct slots *slots, const struct rollout_tally *tally)
     }
     snprintf(reason, sizeof(reason), "no progress for %" PRId64 " s",
              (deadline ? deadline : ROLLOUT_DEADLINE_MS) / 1000);
-    return on_failure(slots, reason);
+    return on_failure(slots, tally, reason);
 }

@@ -10,6 +10,9 @@
  * puts up with hold nothing up. It is done when nothing is left to replace and all others have
  * served for the policy's monitor time.
  *
+ * A rollout that has paused only for tasks that could not be prepared, as without their image, goes
+ * on by itself once they are.
+ *
  * A patient rollout fails only by its deadline. Failing tasks hold it back until they recover.
  */
 #ifndef WHERRY_SCHEDULER_ROLLOUT_SUPERVISE_H
@@ -30,6 +33,9 @@ struct rollout_tally {
     int64_t moving;      /* slots between two tasks */
     int64_t unsettled;   /* tasks of the new revision that do not serve */
     int64_t failed;      /* slots whose task of the new revision failed */
+    int64_t crashed;     /* those of them whose task had been prepared */
+    int64_t unprepared;  /* tasks of the new revision that lack something for their first start */
+    int64_t recovering;  /* tasks of it that have failed lately, but do not show that right now */
     int64_t newest_ms;   /* when the last of the new revision changed its state */
     int64_t progress_ms; /* the same, but for a patient rollout without changes of failing tasks */
     bool started;        /* there are tasks of the new revision */

@@ -6,6 +6,7 @@
 #include "node/common/daemon.h"
 #include "node/plan/stackplan.h"
 #include "store/task/run_once.h"
+#include "store/task/task_serving.h"
 
 /* The service called @text, which the caller may see, in *@ret. False: @c was answered. */
 static bool find_service(struct api_call *c, const char *text, struct service *ret)
@@ -158,23 +159,51 @@ static void add_revision(struct history_reply *reply, int64_t number, int64_t ma
     }
 }
 
-/* Its rollout is done at once, because the task before it has ended. */
-static bool is_failed_migration(struct store *store, const struct service *service)
+/* A run begins at the deploy, even if its tasks have to wait for a dependency. */
+static const char *state_of_last_run(struct store *store, const struct service *job, bool has_run)
+{
+    struct job_run *runs;
+    size_t n;
+    enum job_state last = JOB_SKIPPED;
+    store_list(store, TABLE_JOB_RUN, BY_SERVICE_ID, job->id, &runs, &n);
+    for (size_t i = 0; i < n; i++)
+        if (runs[i].revision == job->revision && runs[i].state != JOB_SKIPPED)
+            last = runs[i].state;
+    record_free_list(&job_run_type, runs, n);
+    if (last == JOB_RUNNING || last == JOB_SKIPPED)
+        return has_run ? "unfinished" : "not run";
+    return last == JOB_SUCCEEDED ? "done" : job_state_names[last];
+}
+
+/* A rollout is also done if it had no task to replace, as that of a migration or of a stopped
+ * service. The history says "done" only of a revision that has worked. */
+static const char *state_of_revision(struct store *store, const struct service *service)
 {
     struct service *others;
     struct task *tasks;
     size_t others_n, n;
-    bool has_failed = false;
-    store_list(store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
-    for (size_t i = 0; i < n; i++)
-        has_failed |= tasks[i].revision == service->revision && tasks[i].desired == DESIRED_RUN &&
-                      tasks[i].state == TASK_FAILED;
-    record_free_list(&task_type, tasks, n);
     store_list(store, TABLE_SERVICE, BY_STACK_ID, service->stack_id, &others, &others_n);
-    has_failed &=
-        rollout_is_settled(service->rollout) && service_is_migration(service, others, others_n);
+    const bool is_migration = service_is_migration(service, others, others_n);
     record_free_list(&service_type, others, others_n);
-    return has_failed;
+    bool has_worked = service->proof == PROOF_GIVEN, has_failed = false, is_at_work = false;
+    bool has_run = false;
+    store_list(store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    for (const struct task *t = tasks; t && t < tasks + n; t++) {
+        if (t->revision != service->revision || t->desired != DESIRED_RUN)
+            continue;
+        has_run |= t->run > 0;
+        has_worked |= t->state == TASK_COMPLETE || task_works(t);
+        has_failed |= is_migration && t->state == TASK_FAILED;
+        is_at_work |= is_migration && !task_is_terminal(t->state);
+    }
+    record_free_list(&task_type, tasks, n);
+    if (mode_is_job(service->spec.mode) && service->rollout == ROLLOUT_DONE)
+        return state_of_last_run(store, service, has_run);
+    if (has_failed && rollout_is_settled(service->rollout))
+        return "failed";
+    if (service->rollout != ROLLOUT_DONE || (has_worked && !is_at_work))
+        return rollout_state_names[service->rollout];
+    return service->proof == PROOF_UNTRIED ? "not run" : "unfinished";
 }
 
 void api_service_history(struct api_call *c, const void *request)
@@ -203,8 +232,7 @@ void api_service_history(struct api_call *c, const void *request)
     newest->current = true;
     newest->unfinished = !rollout_is_settled(s.rollout);
     free(newest->state);
-    newest->state = str_copy(
-        is_failed_migration(c->daemon->store, &s) ? "failed" : rollout_state_names[s.rollout]);
+    newest->state = str_copy(state_of_revision(c->daemon->store, &s));
     api_reply(c, &reply);
     record_release(&history_reply_type, &reply);
     record_free_list(&revision_type, rows, n);

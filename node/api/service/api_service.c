@@ -10,6 +10,7 @@
 #include "node/monitor/status/diagnose.h"
 #include "node/monitor/status/diagnose_jobs.h"
 #include "node/monitor/status/diagnose_restore_advice.h"
+#include "node/monitor/status/diagnose_rollout.h"
 #include "node/monitor/status/task_condition.h"
 #include "node/task/sleep/sleep_status.h"
 #include "scheduler/placement/filter.h"
@@ -271,6 +272,9 @@ static void describe_service(const struct picture *p, const struct service *s, b
                                : state_of(s, info, old, failed, waiting));
     if (job && run && run->state != JOB_RUNNING && !message && *str_or_empty(run->message))
         message = str_copy(run->message);
+    struct rollout_progress progress;
+    if (!message && diagnose_rollout(&p->view, &p->plan, s, &progress))
+        message = str_copy(progress.waits_for);
     bool paused = str_equal(info->state, "paused") && *str_or_empty(s->rollout_message);
     info->message = str_copy(paused    ? s->rollout_message
                              : waiting ? why.data

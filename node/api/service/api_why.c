@@ -18,6 +18,7 @@
 #include "node/monitor/status/diagnose_jobs.h"
 #include "node/monitor/status/diagnose_quotas.h"
 #include "node/monitor/status/diagnose_restore_advice.h"
+#include "node/monitor/status/diagnose_rollout.h"
 #include "node/monitor/status/diagnose_volume_copies.h"
 #include "node/monitor/status/task_condition.h"
 #include "node/network/ingress/route_report.h"
@@ -130,6 +131,24 @@ static void look_at_service(struct asking *a, const struct service *s)
         (a->name.stack || s->autoscale.scaled_ms > 0))
         add(a, title_of(s, 0), "", "autoscaled", REASON_AUTOSCALED,
             api_autoscale_last_decision(s, a->view.now_ms), "");
+}
+
+/* 'wherry deploy' finds this item by its state, and shows it when it fails or times out. */
+static void look_at_rollout(struct asking *a, const struct service *s)
+{
+    struct rollout_progress progress;
+    if (a->name.slot || !diagnose_rollout(&a->view, &a->plan, s, &progress))
+        return;
+    const bool is_update = s->rollout == ROLLOUT_UPDATING || s->rollout == ROLLOUT_PAUSED;
+    const bool is_paused = s->rollout == ROLLOUT_PAUSED || s->rollout == ROLLOUT_ROLLBACK_PAUSED;
+    cleanup_free char *undo = diagnose_rollout_undo(&a->view, s);
+    cleanup_free char *advice =
+        str_printf("run 'wherry rollback %s' to return to the previous revision", undo);
+    add(a, title_of(s, 0), "", "rollout", is_paused ? REASON_ROLLOUT_PAUSED : REASON_STARTING,
+        str_printf("%" PRId64 " of %" PRId64 " task%s %s; %s", progress.updated, progress.wanted,
+                   plural(progress.wanted), is_update ? "updated" : "rolled back",
+                   progress.waits_for),
+        is_update ? advice : "");
 }
 
 /* Node by node. */
@@ -368,6 +387,7 @@ void api_service_why(struct api_call *c, const void *request)
         look_at_service(&a, s);
         look_at_unplaced(&a, s);
         look_at_tasks(&a, s);
+        look_at_rollout(&a, s);
         egress_why_want(a.store, s, &restricted);
     }
     look_at_volumes(&a);

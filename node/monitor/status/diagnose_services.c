@@ -10,6 +10,7 @@
 #include "node/monitor/status/diagnose_os_image.h"
 #include "node/monitor/status/diagnose_project_files.h"
 #include "node/monitor/status/diagnose_replica_volumes.h"
+#include "node/monitor/status/diagnose_rollout.h"
 #include "node/monitor/status/diagnose_volume_copies.h"
 #include "node/monitor/status/task_condition.h"
 #include "runtime/image/format/image_name.h"
@@ -287,14 +288,6 @@ static int finding_reason(int cause)
                : REASON_TASKS_FAILING;
 }
 
-/* A migration is not rolled back alone, which would run the old one again. */
-static const char *rollback_name(const struct looked *l)
-{
-    const bool is_migration =
-        service_is_migration(l->service, l->view->services, l->view->services_n);
-    return is_migration ? l->service->stack : l->name;
-}
-
 static void say_fails(const struct looked *l, struct health_reply *to)
 {
     const struct task *t = l->failing;
@@ -310,9 +303,10 @@ static void say_fails(const struct looked *l, struct health_reply *to)
         buf_printf(&text, "is %s: ", word);
     int cause = task_condition_cause(l->view, t, &text);
     cleanup_free char *remedy = task_condition_advice(l->view, t, cause);
-    cleanup_free char *advice = paused ? str_printf("%s; deploy a fix, or run 'wherry rollback %s'",
-                                                    remedy, rollback_name(l))
-                                       : str_copy(remedy);
+    cleanup_free char *undo = paused ? diagnose_rollout_undo(l->view, l->service) : NULL;
+    cleanup_free char *advice =
+        paused ? str_printf("%s; deploy a fix, or run 'wherry rollback %s'", remedy, undo)
+               : str_copy(remedy);
     diagnose_add(to, paused ? REASON_ROLLOUT_PAUSED : finding_reason(cause), level_of_outage(l),
                  "service", l->name, advice, "%s%s", text.data,
                  paused ? "; its rollout is paused" : "");
@@ -412,10 +406,11 @@ static void say_rollout(const struct looked *l, struct health_reply *to)
     const char *name = l->name;
     const char *message = str_or_empty(s->rollout_message);
     bool by_hand = strcmp(message, CAUSE_MANUAL) == 0;
-    cleanup_free char *advice = str_printf(
-        "run 'wherry service rollout resume %s' to continue, or 'wherry rollback %s' to roll back",
-        name, rollback_name(l));
     if (is_paused(s)) {
+        cleanup_free char *undo = diagnose_rollout_undo(l->view, s);
+        cleanup_free char *advice = str_printf("run 'wherry service rollout resume %s' to "
+                                               "continue, or 'wherry rollback %s' to roll back",
+                                               name, undo);
         diagnose_add(to, REASON_ROLLOUT_PAUSED, by_hand ? FINDING_NOTE : FINDING_WARNING, "service",
                      name, advice, "its rollout is paused: %s", message);
         set_condition(l, "paused", to);

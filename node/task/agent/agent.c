@@ -403,6 +403,10 @@ static void retry_later(struct agent *a, const struct err *err)
 
 void agent_on_fetched(struct agent *a, const struct err *err)
 {
+    /* Once the image is here, failed pulls must not make the task look as if it kept failing. */
+    if (err->code == 0 &&
+        (a->view.reason == REASON_PULL_FAILED || a->view.reason == REASON_NO_SUCH_IMAGE))
+        a->view.failures = 0;
     if (err->code == 0)
         agent_phase_enter(a, AGENT_CREATE);
     else if (!agent_should_end(&a->view))

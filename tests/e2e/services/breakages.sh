@@ -90,7 +90,7 @@ broken job-hangs degraded 'still in progress.*skipped.* -> .*wherry job stop' "d
 broken job-replaced failed 'runs do not finish' "deploy: {mode: replicated-job}, x-wherry: {schedule: '@every 10s', concurrency: replace}"
 broken opaque-tag '' 'cannot compare its image tag' 'image: "127.0.0.1:9/app:edge-abc", pull_policy: missing, deploy: {replicas: 0}, x-wherry: {update: {only: minor}}'
 was bad-update 'deploy: {replicas: 2}'
-broken bad-update paused 'exited with code 6.*wherry rollback app.bad-update' "deploy: {replicas: 2}, $(sh 'exit 6')"
+broken bad-update paused 'exited with code 6.*wherry rollback app[^.]' "deploy: {replicas: 2}, $(sh 'exit 6')"
 was unhealthy-update 'init: false'
 broken unhealthy-update 'rolled back' 'rolled back: .*health check' \
     "deploy: {update_config: {failure_action: rollback, order: start-first}}, healthcheck: {test: 'false', $quick}"
