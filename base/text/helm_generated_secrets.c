@@ -54,6 +54,13 @@ static enum key_kind kind_of(const char *key)
     return kind;
 }
 
+bool key_names_credential(const char *key)
+{
+    const enum key_kind kind = kind_of(key);
+    return kind == KEY_CREDENTIAL ||
+           (kind == KEY_OF_CREDENTIAL && (str_ends(key, "_FILE") || str_ends(key, "_BASE")));
+}
+
 /* --- one value ------------------------------------------------------------------------------- */
 
 struct secret_text drawn_secret_trim(const char *data, size_t len)

@@ -42,6 +42,9 @@ bool drawn_secret_is_possible(const char *key, struct secret_text value);
 enum drawn_verdict drawn_secret_judge(const char *key, struct secret_text given,
                                       struct secret_text stored);
 
+/* True if the name @key says that its value is a password, a token or the like. */
+bool key_names_credential(const char *key);
+
 /* True if @value has several lines or is a URL, but is neither a PEM file nor binary. */
 bool drawn_secret_is_document(struct secret_text value);
 

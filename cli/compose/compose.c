@@ -191,6 +191,8 @@ static void read_services(struct reader *r, const struct yaml *value, void *obje
             compose_read_service(r, pair->value, &r->drafts[at]);
         } else {
             LIST_ADD(p->skipped) = compose_cluster_name(r, pair->key->text);
+            if (chosen)
+                LIST_ADD(p->read.unselected) = compose_cluster_name(r, pair->key->text);
         }
         compose_leave(r, before);
     }
@@ -304,6 +306,55 @@ static void read_former(struct reader *r, const char *text, size_t len)
     compose_errors_release(&errs);
 }
 
+static bool is_unselected(const struct deploy_files *read, const char *service)
+{
+    for (size_t i = 0; i < read->unselected_n; i++)
+        if (str_equal(read->unselected[i], service))
+            return true;
+    return false;
+}
+
+static bool writes_source(const struct spec *spec, const struct mount_spec *wanted)
+{
+    for (const struct mount_spec *m = spec->mounts; m && m < spec->mounts + spec->mounts_n; m++)
+        if (!m->read_only && m->kind == wanted->kind && str_equal(m->source, wanted->source))
+            return true;
+    return false;
+}
+
+static void note_shared(struct compose_project *p, const struct compose_service *unselected)
+{
+    for (const struct compose_service *s = p->services; s < p->services + p->services_n; s++)
+        for (size_t i = 0; i < s->spec.mounts_n; i++) {
+            const struct mount_spec *mount = &s->spec.mounts[i];
+            if (*str_or_empty(mount->source) && writes_source(&unselected->spec, mount))
+                LIST_ADD(p->read.shared) = (struct shared_mount){
+                    str_copy(s->name), str_copy(mount->target), str_copy(unselected->name)};
+        }
+}
+
+/* Find the storage that the selected services share with the others. Mistakes in those do not keep
+ * the selected ones from being deployed. */
+static void read_unselected(struct reader *r, const char *text, size_t len)
+{
+    struct deploy_files *read = &r->project.read;
+    struct compose_options options = *r->options;
+    struct compose_errors errs = {0};
+    struct reader all = {
+        .options = &options, .file = options.file, .errs = &errs, .text_left = COMPOSE_TEXTS_MAX};
+    options.services_n = 0;
+    options.inputs = NULL;
+    compose_env_add_all(&all.dotenv, &r->dotenv);
+    if (find_directory(&all) == 0)
+        read_document(&all, text, len);
+    for (size_t i = 0; i < all.project.services_n; i++)
+        if (is_unselected(read, all.project.services[i].name))
+            note_shared(&r->project, &all.project.services[i]);
+    read->knows_shared = true;
+    reader_release(&all);
+    compose_errors_release(&errs);
+}
+
 /* @outer: variables that count before those of the file's own .env, or NULL. */
 static int parse_within(const struct compose_options *options, const struct compose_env *outer,
                         const char *text, size_t len, struct compose_project *ret,
@@ -325,6 +376,8 @@ static int parse_within(const struct compose_options *options, const struct comp
         rc = read_document(&r, text, len);
     if (rc == 0 && r.name_used)
         read_former(&r, text, len);
+    if (rc == 0 && r.project.read.unselected_n > 0)
+        read_unselected(&r, text, len);
     if (rc == 0) {
         *ret = r.project;
         r.project = (struct compose_project){0};

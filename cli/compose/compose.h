@@ -91,6 +91,9 @@ struct compose_project {
     struct deploy_files read;
 } RECORD_AS(compose_project, "project");
 
+/* Return true if @name, one of read.inputs.names, is a Compose file that overrides the first. */
+bool compose_input_is_override(const char *name);
+
 /* The value of environment variable @name, or NULL. Borrowed until the next call. */
 typedef const char *(*compose_lookup_cb)(void *data, const char *name);
 

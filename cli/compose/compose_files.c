@@ -192,6 +192,11 @@ int compose_read_named(struct compose_errors *errs, const char *name, struct buf
     return rc;
 }
 
+bool compose_input_is_override(const char *name)
+{
+    return strchr(name, '/') && (str_ends(name, ".yaml") || str_ends(name, ".yml"));
+}
+
 /* The file @name, which goes over the first; NULL after reporting. */
 static struct compose_file *open_named(struct reader *r, const char *name)
 {
@@ -216,6 +221,11 @@ static struct compose_file *open_named(struct reader *r, const char *name)
         return NULL;
     }
     compose_inputs_add_file(r->options->inputs, STORED_NAMED, file->path, &text);
+    /* The name of a pipe, such as /dev/fd/63, says nothing. */
+    cleanup_free char *input =
+        str_printf("./%s", strrchr(name, '/') ? strrchr(name, '/') + 1 : name);
+    if (compose_input_is_override(input))
+        compose_note_input(r, input, true);
     keep(r, file);
     return file;
 }

@@ -2,6 +2,7 @@
 #include "cli/compose/compose_files.h"
 
 #include "base/base.h"
+#include "base/text/helm_generated_secrets.h"
 #include "cli/compose/compose_in_memory.h"
 #include "cli/compose/compose_recorded_inputs.h"
 #include "cli/compose/yaml/yaml_syntax_fixes.h"
@@ -301,14 +302,27 @@ void compose_note_input(struct reader *r, const char *name, bool has_value)
         compose_strings_add(names, n, str_copy(name));
 }
 
+/* With @has_default, a variable that is missing does not count as unset. */
+static const char *get_and_note(struct compose_place *place, const char *name, bool has_default)
+{
+    const char *value = get_in(place->reader, file_at(place->at), name);
+    const bool has_value = value && *value;
+    /* Wherry's own depend on who deploys. An empty value is a choice, but not for a password. */
+    if (!str_starts(name, "WHERRY_") &&
+        (has_value || key_names_credential(name) || (!value && !has_default)))
+        compose_note_input(place->reader, name, has_value);
+    return value;
+}
+
 static const char *text_get(void *data, const char *name)
 {
-    struct compose_place *place = data;
-    const char *value = get_in(place->reader, file_at(place->at), name);
-    /* Wherry's own depend on who deploys. */
-    if (!str_starts(name, "WHERRY_"))
-        compose_note_input(place->reader, name, value && *value);
-    return value;
+    return get_and_note(data, name, false);
+}
+
+/* If there turns out to be no default, text_unset() follows. */
+static const char *text_get_or_default(void *data, const char *name)
+{
+    return get_and_note(data, name, true);
 }
 
 static bool is_secret_in(struct reader *r, const struct compose_file *file, const char *name)
@@ -341,6 +355,7 @@ static void text_unset(void *data, const char *name)
 {
     struct compose_place *place = data;
     struct reader *r = place->reader;
+    text_get(data, name);
     for (size_t i = 0; i < r->unset_n; i++)
         if (strcmp(r->unset[i], name) == 0)
             return;
@@ -381,7 +396,7 @@ char *compose_secret_text(struct reader *r, const struct yaml *node, bool *ret_s
         return NULL;
     }
     struct text text = {.place = {r, node}};
-    struct compose_scope scope = {.get = text_get,
+    struct compose_scope scope = {.get = text_get_or_default,
                                   .on_unset = text_unset,
                                   .data = &text,
                                   .is_secret = text_is_secret,

@@ -97,7 +97,8 @@ void preview_warn_of_variables(const struct git_settings *s, const struct compos
                  " or with --preview-env",
                  names.data);
     for (size_t i = 0; i < p->read.inputs.names_n; i++)
-        if (strchr(p->read.inputs.names[i], '/'))
+        if (strchr(p->read.inputs.names[i], '/') &&
+            !compose_input_is_override(p->read.inputs.names[i]))
             warn_of_env_file(p->read.inputs.names[i]);
     if (file_exists(".env") && !file_exists(PREVIEW_ENV))
         cli_warn("the preview reads production's .env; add " PREVIEW_ENV " to replace it");

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/os/process.h"
+#include "cli/git/commit_trailer.h"
 #include "cli/git/git_sandbox.h"
 #include "cli/git/submodule_url.h"
 #include "cli/text/table.h"
@@ -197,8 +198,9 @@ static int check_ancestor(const struct git_order *order, struct git_outcome *out
                    git_ref_short(row->ref), row->deployed, row->name);
 }
 
-static int read_commit(const struct git_order *order, struct git_outcome *outcome, struct err *err)
+static int read_commit(const struct git_order *order, struct git_answer *answer, struct err *err)
 {
+    struct git_outcome *outcome = &answer->outcome;
     const struct git_stack *row = &order->stack;
     cleanup_buf struct buf object = BUF_INIT, subject = BUF_INIT;
     cleanup_free char *parent = str_printf("\nparent %s\n", str_or_empty(row->deployed));
@@ -212,6 +214,7 @@ static int read_commit(const struct git_order *order, struct git_outcome *outcom
     if (body) {
         body[1] = '\0';
         body += 2;
+        answer->is_accepted = commit_trailer_accepts(body);
         body[strcspn(body, "\n")] = '\0';
         text_clean(body, &subject);
         outcome->subject = str_printf("%.*s", SUBJECT_MAX, str_or_empty(subject.data));
@@ -337,7 +340,7 @@ void git_fetch_commit(const struct git_order *order, struct git_answer *answer)
     struct err err;
     if (init(CHECKOUT, order, &err) == 0 &&
         run(GIT("fetch", "-q", "--no-tags", "--depth=1", "origin", row->ref), NULL, &err) == 0 &&
-        read_commit(order, &answer->outcome, &err) == 0 &&
+        read_commit(order, answer, &err) == 0 &&
         run(GIT("checkout", "-q", "--detach", row->commit), NULL, &err) == 0 &&
         fetch_submodules(order, "", 0, &err) == 0)
         return;

@@ -13,6 +13,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/git/branch_preview.h"
+#include "cli/git/commit_trailer.h"
 #include "cli/git/git_fetch.h"
 #include "cli/git/git_prepare_checkout.h"
 #include "cli/git/git_sandbox.h"
@@ -62,7 +63,16 @@ static enum deploy_when when_to_deploy(const struct git_order *order)
     return attempt == GIT_RECHECK ? DEPLOY_IF_NEW_IMAGE : DEPLOY_UNLESS_UNDONE;
 }
 
-static int deploy_checkout(struct cli *cli, struct git_order *order, struct err *err)
+/* A trailer speaks for the changes of its commit. It does not cover those of the source's settings,
+ * or the takeover of a stack. */
+static bool is_accepted(const struct git_stack *row, const struct git_answer *answer)
+{
+    return row->forced ||
+           (answer->is_accepted && !row->adopt && !str_equal(row->commit, row->deployed));
+}
+
+static int deploy_checkout(struct cli *cli, struct git_order *order,
+                           const struct git_answer *answer, struct err *err)
 {
     const struct git_settings *s = &order->settings;
     const struct git_stack *row = &order->stack;
@@ -97,7 +107,7 @@ static int deploy_checkout(struct cli *cli, struct git_order *order, struct err 
                                         .commit = row->commit,
                                         .prune = s->prune || preview,
                                         .adopt = row->adopt,
-                                        .holds = !preview && !row->forced,
+                                        .holds = !preview && !is_accepted(row, answer),
                                         .when = when_to_deploy(order),
                                         .pulls_latest = order->safe_defaults,
                                         .ret_applied = &order->stack.applied};
@@ -156,7 +166,7 @@ static int deploy(struct cli *cli, struct git_order *order, struct git_answer *a
         git_sandbox_lock(err) < 0)
         return err->code;
     return row->applied ? await_services(cli, row, err)
-                        : git_tree_explain(deploy_checkout(cli, order, err), err);
+                        : git_tree_explain(deploy_checkout(cli, order, answer, err), err);
 }
 
 /* --- clean ------------------------------------------------------------------------------------ */
@@ -220,7 +230,10 @@ static void describe_failure(const struct git_order *order, const struct err *wh
     if (outcome->held && str_ends(error.data, "."))
         error.data[--error.len] = '\0';
     if (outcome->held)
-        buf_printf(&error, "; to deploy it anyway, run 'wherry git sync --force %s'", row->name);
+        buf_printf(&error,
+                   "; to deploy it anyway, run 'wherry git sync --force %s', or push a commit with "
+                   "the trailer '" COMMIT_TRAILER "'",
+                   row->name);
     if (git_stack_is_preview(row) && rv == ERR_DENIED && why->reason != REASON_QUOTA_EXCEEDED)
         buf_printf(&error,
                    "; previews can have their own file: 'wherry git set %s --preview-file "

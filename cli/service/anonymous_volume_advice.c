@@ -39,13 +39,10 @@ static bool is_in_tmpfs(const struct spec *spec, const char *path)
     return false;
 }
 
-/* Returns false if it is listed already. */
-static bool add_path(struct slot_copy *paths, const char *path)
+static void add_path(struct slot_copy *paths, const char *path)
 {
-    if (slot_copy_has(paths, path))
-        return false;
-    LIST_ADD(paths->targets) = str_copy(path);
-    return true;
+    if (!slot_copy_has(paths, path))
+        LIST_ADD(paths->targets) = str_copy(path);
 }
 
 /* What the node has said about each image so far. Many services often share one. */
@@ -98,124 +95,22 @@ static bool add_of_image(struct known_images *images, const struct spec *spec,
     return true;
 }
 
-static bool has_volume(const struct slot_list_reply *list, const char *title, const char *target)
-{
-    for (size_t i = 0; i < list->volumes_n; i++)
-        if (str_equal(list->volumes[i].service, title) &&
-            str_equal(list->volumes[i].target, target))
-            return true;
-    return false;
-}
-
 static bool is_anonymous(const struct mount_spec *mount)
 {
     return mount && storage_of_mount(mount, NULL) == STORAGE_SLOT &&
            !*str_or_empty(mount->per_replica);
 }
 
-/* True when the file itself has an anonymous volume at exactly @path. */
-static bool mounts_anonymous(const struct spec *spec, const char *path)
+/* Append the paths at which the present tasks have volumes for the VOLUMEs of their image. */
+static void add_of_tasks(const struct slot_list_reply *list, const char *title,
+                         const struct spec *spec, struct slot_copy *paths)
 {
-    const struct mount_spec *mount = mount_of(spec, path);
-    return is_anonymous(mount) && is_below(mount->target, path);
-}
-
-/* True when the file has an anonymous volume that does not exist yet. */
-static bool has_new_volume(const struct slot_list_reply *list, const char *title,
-                           const struct spec *spec)
-{
-    for (size_t i = 0; i < spec->mounts_n; i++) {
-        cleanup_free char *path = host_path_clean(spec->mounts[i].target);
-        if (is_anonymous(&spec->mounts[i]) && !has_volume(list, title, path))
-            return true;
-    }
-    return false;
-}
-
-#define KEEP_OR_REMOVE "copy it with 'wherry volume export' and 'import', or remove it"
-
-/* Warn of each existing volume of the service that its tasks will not mount, and append the targets
- * of the others to @paths. A slot remembers all targets that it ever had. */
-static void check_volumes(struct known_images *images, const char *title, const struct spec *spec,
-                          const struct slot_list_reply *list, struct slot_copy *paths)
-{
-    cleanup_of(slot_copy) struct slot_copy of_image = {0}, told = {0};
-    bool asked = false, image_known = false;
     for (size_t i = 0; i < list->volumes_n; i++) {
         const struct slot_volume_info *volume = &list->volumes[i];
-        if (!str_equal(volume->service, title) || per_replica_is_target(volume->target) ||
-            is_in_tmpfs(spec, volume->target) || mounts_anonymous(spec, volume->target))
-            continue;
-        const struct mount_spec *mount = mount_of(spec, volume->target);
-        if (!mount && spec->lifecycle.fresh_volumes && volume->used)
-            continue; /* the node says that it keeps this one */
-        if (!mount && !asked) {
-            image_known = add_of_image(images, spec, &of_image);
-            asked = true;
-        }
-        bool kept = !mount && (image_known ? slot_copy_has(&of_image, volume->target)
-                                           : volume->used && !has_new_volume(list, title, spec));
-        if (kept)
+        if (str_equal(volume->service, title) && volume->used &&
+            !per_replica_is_target(volume->target) && !mount_of(spec, volume->target) &&
+            !is_in_tmpfs(spec, volume->target))
             add_path(paths, volume->target);
-        if (kept || !add_path(&told, volume->target))
-            continue;
-        if (mount)
-            cli_warn("%s: the mount at %s does not get the earlier data, which stays in volume %s "
-                     "on %s; " KEEP_OR_REMOVE,
-                     title, mount->target, volume->name, volume->node);
-        else
-            cli_warn("%s no longer has a volume at %s%s; the earlier data stays in volume %s on "
-                     "%s; " KEEP_OR_REMOVE,
-                     title, volume->target, image_known ? "" : ", unless its image declares one",
-                     volume->name, volume->node);
-    }
-}
-
-/* Warn of each per-replica volume that the service had and no longer has. */
-static void check_per_replica(const char *title, const struct spec *spec,
-                              const struct slot_list_reply *list)
-{
-    cleanup_of(slot_copy) struct slot_copy told = {0};
-    for (size_t i = 0; i < list->volumes_n; i++) {
-        const struct slot_volume_info *volume = &list->volumes[i];
-        if (str_equal(volume->service, title) && per_replica_is_target(volume->target) &&
-            !stateful_has_volume(spec, volume->target) && add_path(&told, volume->target))
-            cli_warn("%s no longer has the per-replica volume %s; the earlier data stays in "
-                     "volumes such as %s on %s; " KEEP_OR_REMOVE,
-                     title, volume->target, volume->name, volume->node);
-    }
-}
-
-/* True when the service @title of the stack no longer exists after @request. */
-static bool is_gone(struct cli *cli, const struct deploy_request *request, char *title)
-{
-    cleanup_of(service_info) struct service_info info = {0};
-    struct err ignored;
-    for (size_t i = 0; i < request->services_n; i++)
-        if (str_equal(request->services[i].name, title + strlen(request->name) + 1))
-            return false;
-    for (size_t i = 0; i < request->keep_n; i++)
-        if (str_equal(request->keep[i], title + strlen(request->name) + 1))
-            return false;
-    return request->prune ||
-           cli_call(cli, "service.inspect", &(struct name_request){.name = title}, &info,
-                    &ignored) == ERR_NOTFOUND ||
-           info.removed;
-}
-
-/* A removed service that has data at one of the @paths of @title was probably renamed. */
-static void check_renamed(struct cli *cli, const struct deploy_request *request, const char *title,
-                          const struct slot_list_reply *list, const struct slot_copy *paths)
-{
-    cleanup_of(slot_copy) struct slot_copy told = {0};
-    cleanup_free char *prefix = str_printf("%s.", request->name);
-    for (size_t i = 0; i < list->volumes_n; i++) {
-        const struct slot_volume_info *volume = &list->volumes[i];
-        if (str_starts(volume->service, prefix) && slot_copy_has(paths, volume->target) &&
-            is_gone(cli, request, volume->service) && add_path(&told, volume->target))
-            cli_warn("%s does not get the data of %s at %s, which stays in volume %s on "
-                     "%s; " KEEP_OR_REMOVE,
-                     title, volume->service, volume->target, volume->name, volume->node);
     }
 }
 
@@ -250,31 +145,28 @@ static bool waits_for_volume(const struct deploy_request *request, const struct 
 
 static void advise(struct known_images *images, const struct deploy_request *request,
                    const char *title, const struct spec *spec, const struct slot_list_reply *list,
-                   bool is_news, bool ask_images)
+                   bool ask_images)
 {
     cleanup_of(slot_copy) struct slot_copy paths = {0};
     cleanup_buf struct buf text = BUF_INIT;
     for (size_t i = 0; i < spec->mounts_n; i++)
         if (is_anonymous(&spec->mounts[i]) && !spec->mounts[i].read_only)
             add_path(&paths, spec->mounts[i].target);
-    check_volumes(images, title, spec, list, &paths);
-    if (ask_images && paths.targets_n == 0)
-        add_of_image(images, spec, &paths);
-    for (size_t i = 0; i < spec->stateful.volumes_n; i++)
-        add_path(&paths, spec->stateful.volumes[i]);
-    check_per_replica(title, spec, list);
-    check_renamed(images->cli, request, title, list, &paths);
     if (spec->stateful.on)
         return;
+    const bool knows_image =
+        ask_images && paths.targets_n == 0 && add_of_image(images, spec, &paths);
+    if (!knows_image && !spec->lifecycle.fresh_volumes)
+        add_of_tasks(list, title, spec, &paths);
     for (size_t i = 0; i < paths.targets_n; i++)
         buf_printf(&text, "%s%s", i > 0 ? ", " : "", paths.targets[i]);
-    if (is_news && text.len > 0 && slot_volumes_on_loss(spec) == ON_LOSS_START_EMPTY &&
+    if (text.len > 0 && slot_volumes_on_loss(spec) == ON_LOSS_START_EMPTY &&
         !waits_for_volume(request, spec))
         cli_warn(
             "%s keeps %s in an anonymous volume, and starts empty elsewhere if its node is "
             "lost; use a named volume for data that matters, or a tmpfs for data that does not",
             title, text.data);
-    if (is_news && text.len > 0 && spec->update.order == ORDER_START_FIRST)
+    if (text.len > 0 && spec->update.order == ORDER_START_FIRST)
         cli_warn("%s stops its old task before starting the new one in an update (stop-first), "
                  "because two tasks must not write to %s at once",
                  title, text.data);
@@ -301,8 +193,8 @@ void slot_advice_print(struct cli *cli, const struct deploy_request *request,
         cleanup_free char *title = str_printf("%s.%s", request->name, service->name);
         const bool is_news =
             (!plan || is_changed(plan, title)) && !is_awaited(request, service->name);
-        if (!mode_is_job(service->spec.mode))
-            advise(&images, request, title, &service->spec, &list, is_news, ask_images);
+        if (is_news && !mode_is_job(service->spec.mode))
+            advise(&images, request, title, &service->spec, &list, ask_images);
     }
     known_images_release(&images);
 }
@@ -319,13 +211,8 @@ static bool writes_slot_volume(struct known_images *images, char *stack, const c
     if (add_of_image(images, spec, &paths))
         return paths.targets_n > 0;
     cli_call(images->cli, "slot.list", &(struct filter_request){stack}, &list, &(struct err){0});
-    for (size_t i = 0; i < list.volumes_n; i++) {
-        const struct slot_volume_info *volume = &list.volumes[i];
-        if (str_equal(volume->service, title) && volume->used && !mount_of(spec, volume->target) &&
-            !is_in_tmpfs(spec, volume->target))
-            return true;
-    }
-    return false;
+    add_of_tasks(&list, title, spec, &paths);
+    return paths.targets_n > 0;
 }
 
 void slot_advice_print_writers(struct cli *cli, const struct deploy_request *request)

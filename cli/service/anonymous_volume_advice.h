@@ -17,11 +17,10 @@ struct deploy_request;
 struct err;
 struct plan_reply;
 
-/* Print a warning for each service of @request that keeps data in a slot volume, or that leaves
- * data behind in such a volume. Set @ask_images if the tasks have not run yet: the VOLUMEs are then
- * read from the images that the node has. If a lookup fails, its warning is omitted. If @plan is
- * given, general advice is printed only for the services that the plan creates or updates. Warnings
- * about data that is left behind or at risk are always printed. */
+/* Print a warning for each service of @request that keeps data in a slot volume. Set @ask_images if
+ * the tasks have not run yet: the VOLUMEs are then read from the images that the node has. If a
+ * lookup fails, its warning is omitted. If @plan is given, only the services that it creates or
+ * updates get one. The daemon tells of data that is left behind (node/plan/slot_changes.h). */
 void slot_advice_print(struct cli *cli, const struct deploy_request *request,
                        const struct plan_reply *plan, bool ask_images);
 

@@ -42,8 +42,6 @@ void deploy_findings_prepare(struct compose_project *project, enum deployer who,
     request->files = project->read;
     request->files.is_whole = request->files.inputs.is_known = true;
     request->files.is_unnamed = project->unnamed;
-    request->files.unselected = project->skipped;
-    request->files.unselected_n = project->skipped_n;
     request->on_danger = who == DEPLOYER_SCRIPT      ? DANGER_WARN
                          : who == DEPLOYER_CONFIRMED ? DANGER_ACCEPT
                                                      : DANGER_REFUSE;

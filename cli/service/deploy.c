@@ -292,6 +292,11 @@ static int review(struct cli *cli, enum deployer who, struct deploy_request *req
     /* An older node would deploy without the checks. */
     int rv = who == DEPLOYER_STRICT ? cli_call(cli, "stack.plan", &brief, ret, &why)
                                     : project_call(cli, "stack.plan", &brief, ret, &why);
+    if (rv < 0 && why.reason == REASON_UNKNOWN_FIELD && brief.files.knows_shared) {
+        brief.files.knows_shared = false; /* release 0.11.0 has the other checks */
+        brief.files.shared_n = 0;
+        rv = cli_call(cli, "stack.plan", &brief, ret, &why);
+    }
     if (rv < 0 && why.reason == REASON_UNKNOWN_FIELD && who == DEPLOYER_STRICT)
         return err_set(err, ERR_UNSUPPORTED, "the node is too old for --strict; upgrade it");
     if (rv < 0) {

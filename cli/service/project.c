@@ -232,8 +232,10 @@ static bool drop_descriptions(struct deploy_request *request)
 /* Remove what release 0.11.0 does not know, and does unasked. Returns false if there is nothing. */
 static bool drop_level_12(struct deploy_request *request)
 {
-    bool any = request->import.on;
-    request->import.on = false;
+    bool any = request->import.on || request->files.knows_shared;
+    request->import.on = request->files.knows_shared = false;
+    while (request->files.shared_n > 0)
+        record_release(&shared_mount_type, &request->files.shared[--request->files.shared_n]);
     for (size_t i = 0; i < request->services_n; i++) {
         any |= request->services[i].spec.wants_rebalance;
         request->services[i].spec.wants_rebalance = false;

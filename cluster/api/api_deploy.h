@@ -37,19 +37,31 @@ enum deploy_when {
     DEPLOY_IF_NEW_IMAGE,  /* only if a service would get a new image */
 } WORDS(deploy_when);
 
+/* The Compose files let the service @unselected write to what @service mounts at @target. */
+struct shared_mount {
+    char *service;
+    char *target;
+    char *unselected;
+} RECORD(shared_mount);
+
 /* Facts about a stack's Compose files that only the client knows, because it has read them. */
 struct deploy_files {
-    /* True if every service in the files is either in the request or in @unselected. If false, the
+    /* True if every active service in the files is in the request or in @unselected. If false, the
      * request changes single services, and the other fields are ignored. */
     bool is_whole;
-    char **unselected; /* the services that a profile or --service leaves out */
+    char **unselected; /* the services that --service leaves out */
     size_t unselected_n;
     bool is_unnamed;            /* the stack is named after its directory */
-    struct stack_inputs inputs; /* the variables and env files that the Compose files used */
-    char **unset; /* the variables and env files that were referenced, but empty or missing */
+    struct stack_inputs inputs; /* the variables and files that the Compose files used */
+    /* The env files that were empty or missing, the variables that had neither a value nor a
+     * default, and the passwords and the like that had no value. */
+    char **unset;
     size_t unset_n;
     struct deploy_finding *findings; /* the client's own findings, which it has already printed */
     size_t findings_n;
+    bool knows_shared; /* @shared has all storage that the request shares with @unselected */
+    struct shared_mount *shared;
+    size_t shared_n;
 } RECORD(deploy_files);
 
 /* What a deploy or a plan needs to know if it takes its services over from Docker. */

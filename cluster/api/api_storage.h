@@ -61,7 +61,9 @@ struct survey_request {
     size_t images_n;
     char **volumes; /* the names of ordinary volumes whose sizes are to be measured */
     size_t volumes_n;
-    char *layers_of; /* the stack whose tasks' writable layers are to be checked; "*": all */
+    char *layers_of;    /* the stack whose tasks' writable layers are to be checked; "*": all */
+    char **directories; /* volumes with project files, which are to be compared with those */
+    size_t directories_n;
 } RECORD(survey_request);
 
 struct surveyed_image {
@@ -86,6 +88,8 @@ struct survey_reply {
     bool reflinks; /* the file system has reflinks, so volumes can have snapshots */
     struct task_layer *layers;
     size_t layers_n;
+    char **unchanged; /* those of the request's directories that have only the deployed files */
+    size_t unchanged_n;
 } RECORD(survey_reply);
 
 #endif

@@ -3,11 +3,15 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "node/plan/access_changes.h"
+#include "node/plan/setting_changes.h"
+#include "node/plan/slot_changes.h"
 #include "node/plan/storage_changes.h"
-#include "store/network/route.h"
-#include "store/storage/locate_task_data.h"
+#include "store/offsite/detect_database.h"
 #include "store/storage/write_rule.h"
 #include "store/store.h"
+
+#include <sys/param.h>
 
 void dangers_add(struct plan_reply *plan, enum deploy_level level, int reason, const char *object,
                  const char *fmt, ...)
@@ -33,251 +37,103 @@ int dangers_refuse(const struct plan_reply *plan, struct err *err)
     return 0;
 }
 
-struct services {
-    struct service *list;
-    size_t n;
-};
+/* --- databases -------------------------------------------------------------------------------- */
 
-static void services_release(struct services *services)
+/* The kind of database server that @spec runs on the data of @mount, or "". A job or another entry
+ * point with the same image is a tool, such as one for backups. */
+static const char *server_on(const struct spec *spec, const struct mount_spec *mount)
 {
-    record_free_list(&service_type, services->list, services->n);
-}
-#define cleanup_services __attribute__((cleanup(services_release)))
-
-/* Those of @stack that are not being removed, sorted by ID. */
-static struct services services_of(struct store *store, const char *stack)
-{
-    cleanup_of(stack) struct stack row = {0};
-    struct services all = {0};
-    size_t n = 0;
-    if (store_find(store, TABLE_STACK, str_or_empty(stack), &row) == 0)
-        store_list(store, TABLE_SERVICE, BY_STACK_ID, row.id, &all.list, &n);
-    for (size_t i = 0; i < n; i++) {
-        if (all.list[i].removed)
-            record_release(&service_type, &all.list[i]);
-        else
-            all.list[all.n++] = all.list[i];
-    }
-    return all;
+    const enum storage_class class = storage_of_mount(mount, NULL);
+    if (mount->read_only || mount->step != 0 ||
+        (class != STORAGE_VOLUME && class != STORAGE_HOST) || spec_shares_storage(spec) ||
+        spec->restart.condition == RESTART_NONE)
+        return "";
+    const char *database = offsite_database_of_image(spec);
+    const char *target = str_or_empty(mount->target);
+    /* Redis keeps its files in /data, which many other programs use too. */
+    if (*database && (offsite_data_rank(spec, target) == DATA_RANK_DATABASE ||
+                      (str_equal(database, "redis") && str_equal(target, "/data"))))
+        return spec->entrypoint_set && spec->replicas < 2 ? "" : database;
+    return spec->replicas > 1 ? offsite_database_at(spec, target, false) : "";
 }
 
-static const struct service *find_service(const struct services *all, const char *name)
+/* How many tasks of @spec can run on one node at once. */
+static int64_t most_tasks(const struct spec *spec)
 {
-    for (size_t i = 0; i < all->n; i++)
-        if (str_equal(all->list[i].name, name))
-            return &all->list[i];
-    return NULL;
+    int64_t n = mode_is_global(spec->mode) ? 1 : MAX(spec->replicas, spec->autoscale.max);
+    return n + (n > 0 && spec->update.order == ORDER_START_FIRST && !spec->stateful.on);
 }
 
-static bool has_name(char *const *names, size_t n, const char *name)
+/* Count the database servers among @all that write to the storage of @mount. */
+static int64_t count_servers(struct store *store, const struct stack_services *all,
+                             struct mount_spec mount)
 {
-    for (size_t i = 0; i < n; i++)
-        if (str_equal(names[i], name))
-            return true;
-    return false;
-}
-
-/* --- protection ------------------------------------------------------------------------------- */
-
-static bool asks_to_sign_in(const struct route_rules *rules)
-{
-    return *str_or_empty(rules->auth) || rules->users_n > 0 ||
-           *str_or_empty(rules->forward_auth.service);
-}
-
-static bool is_protected(const struct route_spec *route)
-{
-    return asks_to_sign_in(&route->rules) || route->rules.allow_n > 0;
-}
-
-/* The route of @all that gets the requests for the address of @old, or NULL. */
-static const struct route_spec *find_successor(const struct services *all,
-                                               const struct route_spec *old)
-{
-    const struct route_spec *found = NULL;
-    for (const struct service *s = all->list; s && s < all->list + all->n; s++)
-        for (size_t i = 0; i < s->spec.routes_n; i++) {
-            const struct route_spec *r = &s->spec.routes[i];
-            const char *path = str_or_empty(r->path);
-            if (!str_equal(r->host, old->host) || !str_starts(str_or_empty(old->path), path))
-                continue;
-            const char next = str_or_empty(old->path)[strlen(path)];
-            if ((next == '\0' || (next == '/' && !r->exact)) &&
-                (!found || strlen(path) > strlen(str_or_empty(found->path))))
-                found = r;
+    const struct spec wanted = {.mounts = &mount, .mounts_n = 1};
+    int64_t n = 0;
+    FOR_EACH_IN_STACK (s, all) {
+        bool writes = false;
+        for (size_t i = 0; i < s->spec.mounts_n && !writes; i++) {
+            const struct spec own = {.mounts = &s->spec.mounts[i], .mounts_n = 1};
+            cleanup_free char *storage =
+                *server_on(&s->spec, own.mounts)
+                    ? storage_same_written_by_both(volume_finder_of(store), &wanted, &own)
+                    : NULL;
+            writes = storage != NULL;
         }
-    return found;
-}
-
-/* A site that has moved to another host name is the same site. */
-static const struct route_spec *find_moved(const struct service *new, const struct route_spec *old)
-{
-    const struct route_spec *found = NULL;
-    for (size_t i = 0; new &&i < new->spec.routes_n; i++) {
-        const struct route_spec *r = &new->spec.routes[i];
-        if (r->port == old->port && str_equal(str_or_empty(r->path), str_or_empty(old->path)) &&
-            !(found && is_protected(found)))
-            found = r;
+        if (!writes)
+            continue;
+        /* Each node has a directory of its own at a host path. */
+        if (mount.kind == MOUNT_BIND && (s->spec.max_per_node == 1 || s->spec.constraints_n > 0))
+            n = MAX(n, s->spec.max_per_node == 1 ? 1 : most_tasks(&s->spec));
+        else
+            n += most_tasks(&s->spec);
     }
-    return found;
+    return n;
 }
 
-static void compare_routes(const struct service *old, const struct service *new,
-                           const struct services *after, struct plan_reply *plan)
+static void compare_servers(const struct stack_comparison *c, const struct service *new)
 {
-    for (size_t i = 0; i < old->spec.routes_n; i++) {
-        const struct route_spec *was = &old->spec.routes[i];
-        const struct route_spec *is =
-            is_protected(was) ? find_successor(after, was) ?: find_moved(new, was) : NULL;
-        if (!is || *str_or_empty(is->redirect))
+    const struct service *old = stack_services_find(&c->before, new->name);
+    if (old && record_equal(&spec_type, &old->spec, &new->spec))
+        return;
+    for (size_t i = 0; i < new->spec.mounts_n; i++) {
+        const struct mount_spec *mount = &new->spec.mounts[i];
+        const char *database = server_on(&new->spec, mount);
+        const int64_t after = *database ? count_servers(c->states->after, &c->after, *mount) : 0;
+        const int64_t before = after > 1 ? count_servers(c->states->before, &c->before, *mount) : 0;
+        if (after < 2 || after <= before)
             continue;
-        const bool loses_sign_in = asks_to_sign_in(&was->rules) && !asks_to_sign_in(&is->rules);
-        if (!loses_sign_in && (was->rules.allow_n == 0 || is->rules.allow_n > 0))
-            continue;
-        cleanup_free char *title = str_printf("%s.%s", old->stack, old->name);
-        cleanup_free char *url = route_url(was);
-        dangers_add(plan, DEPLOY_DANGEROUS, REASON_PROTECTION_LOST, title, "%s loses its %s", url,
-                    loses_sign_in ? "sign-in" : "list of allowed addresses");
-    }
-}
-
-static bool is_loopback(const char *address)
-{
-    return str_starts(str_or_empty(address), "127.") || str_equal(address, "::1");
-}
-
-/* A published port that leads to the same program as @route does, or NULL. */
-static const struct port_spec *find_bypass(const struct spec *spec, const struct route_spec *route)
-{
-    for (size_t i = 0; i < spec->ports_n; i++)
-        if (spec->ports[i].target == route->port && spec->ports[i].protocol == PROTOCOL_TCP &&
-            !is_loopback(spec->ports[i].host_ip))
-            return &spec->ports[i];
-    return NULL;
-}
-
-static bool was_closed(const struct service *old, const struct route_spec *route)
-{
-    bool was_protected = false;
-    for (size_t i = 0; old && i < old->spec.routes_n; i++)
-        was_protected |=
-            old->spec.routes[i].port == route->port && is_protected(&old->spec.routes[i]);
-    return was_protected && !find_bypass(&old->spec, route);
-}
-
-/* @old may be NULL. */
-static void find_open_port(const struct service *old, const struct service *new,
-                           struct plan_reply *plan)
-{
-    for (size_t i = 0; i < new->spec.routes_n; i++) {
-        const struct route_spec *route = &new->spec.routes[i];
-        const struct port_spec *port = is_protected(route) ? find_bypass(&new->spec, route) : NULL;
-        if (!port)
-            continue;
-        cleanup_free char *title = str_printf("%s.%s", new->stack, new->name);
-        cleanup_free char *url = route_url(route);
-        dangers_add(plan, was_closed(old, route) ? DEPLOY_DANGEROUS : DEPLOY_WARNING,
-                    REASON_PROTECTION_LOST, title,
-                    "port %" PRId64 " of %s is open to everybody, although %s is protected; remove "
-                    "it from 'ports'",
-                    port->published, title, url);
+        stack_comparison_report(
+            c, before > 0 ? DEPLOY_DANGEROUS : DEPLOY_WARNING, REASON_SECOND_WRITER, new,
+            ": up to %" PRId64 " %s servers would write to %s%s at once, which "
+            "corrupts its data",
+            after, database, mount->kind == MOUNT_VOLUME ? "volume " : "", mount->source);
         return;
     }
-}
-
-static void compare_egress(const struct service *old, const struct service *new,
-                           struct plan_reply *plan)
-{
-    cleanup_free char *title = str_printf("%s.%s", old->stack, old->name);
-    /* An explicit "any" is a decision. */
-    if (old->spec.egress_n > 0 && !has_name(old->spec.egress, old->spec.egress_n, "any") &&
-        new->spec.egress_n == 0)
-        dangers_add(plan, DEPLOY_DANGEROUS, REASON_PROTECTION_LOST, title,
-                    "%s loses its egress rules", title);
 }
 
 /* --- the comparison --------------------------------------------------------------------------- */
 
-void dangers_compare(const struct plan_states *states, const char *stack, struct plan_reply *plan)
+void dangers_compare(const struct plan_states *states, const struct plan_facts *facts,
+                     const char *stack, struct plan_reply *plan)
 {
-    cleanup_services struct services before = services_of(states->before, stack);
-    cleanup_services struct services after = services_of(states->after, stack);
-    struct data_index *data = data_index_read(states->before);
-    for (const struct service *old = before.list; old && old < before.list + before.n; old++) {
-        const struct service *new = find_service(&after, old->name);
-        compare_routes(old, new, &after, plan);
-        if (!new)
-            continue;
-        storage_plan_switches(states, data, old, new, plan);
-        compare_egress(old, new, plan);
-    }
-    for (size_t i = 0; i < after.n; i++)
-        if (after.list[i].spec.ports_n > 0)
-            find_open_port(find_service(&before, after.list[i].name), &after.list[i], plan);
-    storage_plan_unmounted(states, data, stack, plan);
-    data_index_free(data);
+    cleanup_stack_comparison struct stack_comparison c =
+        stack_comparison_read(states, facts, stack, plan);
+    storage_changes_find(&c);
+    slot_changes_find(&c);
+    FOR_EACH_IN_STACK (new, &c.after)
+        compare_servers(&c, new);
+    access_changes_find(&c);
 }
 
-/* --- variables and optional files ------------------------------------------------------------- */
-
-/* True if @new is @old without a part of it. */
-static bool is_cut(const char *old, const char *new)
+void dangers_find_unset(const struct plan_states *states, const struct plan_facts *facts,
+                        const struct deploy_request *request, struct plan_reply *plan)
 {
-    size_t same = 0;
-    while (new[same] && new[same] == old[same])
-        same++;
-    return strlen(new) < strlen(old) && str_ends(old + same, new + same);
-}
-
-static bool has_cut_text(char *const *old, size_t old_n, char *const *new, size_t new_n)
-{
-    for (size_t i = 0; i < old_n; i++) {
-        bool is_kept = has_name(new, new_n, old[i]), was_cut = new_n < old_n;
-        for (size_t k = 0; k < new_n && !is_kept; k++)
-            was_cut |= is_cut(str_or_empty(old[i]), str_or_empty(new[k]));
-        if (!is_kept && was_cut)
-            return true;
-    }
-    return false;
-}
-
-/* Earlier releases did not record their inputs, so only the result can tell. */
-static bool loses_text(const struct spec *old, const struct spec *new)
-{
-    return has_cut_text(old->environment, old->environment_n, new->environment,
-                        new->environment_n) ||
-           has_cut_text(old->command, old->command_n, new->command, new->command_n) ||
-           has_cut_text(old->entrypoint, old->entrypoint_n, new->entrypoint, new->entrypoint_n);
-}
-
-void dangers_find_unset(const struct plan_states *states, const struct deploy_request *request,
-                        struct plan_reply *plan)
-{
-    const struct deploy_files *files = &request->files;
-    cleanup_of(stack) struct stack stack = {0};
-    cleanup_buf struct buf names = BUF_INIT;
-    store_find(states->before, TABLE_STACK, str_or_empty(request->name), &stack);
-    const struct stack_inputs *had = &stack.inputs;
-    size_t n = 0;
-    for (size_t i = 0; i < files->unset_n && stack.id != 0; i++)
-        if (!had->is_known || has_name(had->names, had->names_n, files->unset[i]))
-            buf_printf(&names, "%s%s", n++ > 0 ? ", " : "", files->unset[i]);
-    if (n == 0)
+    if (!request->files.is_whole)
         return;
-    cleanup_services struct services before = services_of(states->before, stack.name);
-    cleanup_services struct services after = services_of(states->after, stack.name);
-    for (const struct service *old = before.list; old && old < before.list + before.n; old++) {
-        const struct service *new = find_service(&after, old->name);
-        /* Its service may have been renamed, or get the value by way of a secret. */
-        if (had->is_known ? new &&record_equal(&spec_type, &old->spec, &new->spec)
-                          : !new || !loses_text(&old->spec, &new->spec))
-            continue;
-        dangers_add(plan, DEPLOY_DANGEROUS, REASON_SETTING_LOST, stack.name,
-                    "%.300s %s empty or missing now, but %s when stack %s was last deployed",
-                    names.data, n > 1 ? "are" : "is",
-                    had->is_known ? "had a value" : "may have had a value", stack.name);
-        return;
-    }
+    cleanup_stack_comparison struct stack_comparison c =
+        stack_comparison_read(states, facts, request->name, plan);
+    setting_changes_find(&c, &request->files);
 }
 
 /* --- second writers --------------------------------------------------------------------------- */
@@ -287,7 +143,7 @@ static bool is_in_file(const struct deploy_request *r, const char *service)
     for (size_t i = 0; i < r->services_n; i++)
         if (str_equal(r->services[i].name, service))
             return true;
-    return has_name(r->files.unselected, r->files.unselected_n, service);
+    return names_include(r->files.unselected, r->files.unselected_n, service);
 }
 
 /* The volumes as they are after a deploy. */
@@ -320,29 +176,62 @@ static char *find_shared_storage(struct volume_finder volumes, const struct spec
     return is_meant ? NULL : storage_same_written_by_both(volumes, a, b);
 }
 
+/* The storage of @old to which @new would begin to write, without the files asking for both to do
+ * so. Returns its name for a message, or NULL. */
+static char *find_taken_storage(struct volume_finder volumes, const struct deploy_files *files,
+                                const struct stack_services *deployed, const struct service *old,
+                                const struct deploy_spec *new)
+{
+    const struct service *now = stack_services_find(deployed, new->name);
+    for (size_t i = 0; i < new->spec.mounts_n; i++) {
+        struct spec part = new->spec; /* shallow */
+        part.mounts += i;
+        part.mounts_n = 1;
+        bool is_meant = false;
+        for (const struct shared_mount *m = files->shared; m && m < files->shared + files->shared_n;
+             m++)
+            is_meant |= str_equal(m->service, new->name) && str_equal(m->unselected, old->name) &&
+                        str_equal(m->target, part.mounts->target);
+        cleanup_free char *storage =
+            is_meant ? NULL : find_shared_storage(volumes, &old->spec, &part);
+        cleanup_free char *already =
+            storage && now ? storage_same_written_by_both(volumes, &part, &now->spec) : NULL;
+        if (storage && !already)
+            return steal(&storage);
+    }
+    return NULL;
+}
+
 /* If a service of @r would begin to write to storage of @old, add a finding and return true. */
 static bool find_second_writer(struct volume_finder volumes, const struct deploy_request *r,
-                               const struct services *deployed, const struct service *old,
+                               const struct stack_services *deployed, const struct service *old,
                                struct plan_reply *plan)
 {
-    for (const struct deploy_spec *new = r->services; new &&new < r->services + r->services_n;
-         new ++) {
-        cleanup_free char *storage = find_shared_storage(volumes, &old->spec, &new->spec);
-        const struct service *now = storage ? find_service(deployed, new->name) : NULL;
-        cleanup_free char *already =
-            now ? storage_same_written_by_both(volumes, &old->spec, &now->spec) : NULL;
-        if (!storage || already)
+    for (size_t i = 0; i < r->services_n; i++) {
+        const struct deploy_spec *new = &r->services[i];
+        cleanup_free char *storage = find_taken_storage(volumes, &r->files, deployed, old, new);
+        if (!storage)
             continue;
         cleanup_free char *title = str_printf("%s.%s", old->stack, old->name);
         dangers_add(plan, DEPLOY_DANGEROUS, REASON_SECOND_WRITER, title,
                     "%s.%s would write to %s while %s still does; %s", old->stack, new->name,
                     storage, title,
-                    r->on_danger == DANGER_WARN
-                        ? "if it was renamed, add --prune, or remove the old service first"
-                        : "that service is no longer in the file, and would be removed first");
+                    is_in_file(r, old->name)
+                        ? "the file has taken it from that service, so deploy both"
+                    : r->on_danger != DANGER_WARN
+                        ? "that service is no longer in the file, and would be removed first"
+                    : names_include(r->keep, r->keep_n, old->name)
+                        ? "its profile is off, so remove it first"
+                        : "if it was renamed, add --prune, or remove the old service first");
         return true;
     }
     return false;
+}
+
+static int refuse_writer(const struct deploy_finding *finding, struct err *err)
+{
+    return err_set_reason(err, ERR_INVALID, REASON_SECOND_WRITER, finding->object, "%s",
+                          finding->message);
 }
 
 int dangers_replace_writers(struct store *store, struct deploy_request *r, struct plan_reply *plan,
@@ -350,12 +239,18 @@ int dangers_replace_writers(struct store *store, struct deploy_request *r, struc
 {
     if (!r->files.is_whole)
         return 0;
-    cleanup_services struct services deployed = services_of(store, r->name);
+    cleanup_stack_services struct stack_services deployed = stack_services_read(store, r->name);
     cleanup_of(deploy_request) struct deploy_request pruning = {0};
     const struct volume_finder volumes = {locate_planned, &(struct planned_volumes){store, r}};
     const size_t first = plan->findings_n;
+    /* Nobody has asked to remove a service that is only not selected. */
+    FOR_EACH_IN_STACK (s, &deployed)
+        if (r->files.knows_shared &&
+            names_include(r->files.unselected, r->files.unselected_n, s->name) &&
+            find_second_writer(volumes, r, &deployed, s, plan))
+            return refuse_writer(&plan->findings[first], err);
     for (const struct service *s = deployed.list; s && s < deployed.list + deployed.n; s++) {
-        const bool stays = !r->prune || has_name(r->keep, r->keep_n, s->name);
+        const bool stays = !r->prune || names_include(r->keep, r->keep_n, s->name);
         if (stays && (is_in_file(r, s->name) || s->stopped ||
                       s->spec.replicas + mode_is_global(s->spec.mode) == 0 ||
                       !find_second_writer(volumes, r, &deployed, s, plan)))
@@ -364,8 +259,7 @@ int dangers_replace_writers(struct store *store, struct deploy_request *r, struc
     if (plan->findings_n == first)
         return 0;
     if (r->on_danger == DANGER_WARN)
-        return err_set_reason(err, ERR_INVALID, REASON_SECOND_WRITER, plan->findings[first].object,
-                              "%s", plan->findings[first].message);
+        return refuse_writer(&plan->findings[first], err);
     char **const old_keep = r->keep;
     const size_t old_keep_n = r->keep_n;
     r->prune = true;

@@ -11,6 +11,7 @@
 
 #include "cluster/api/api.h"
 
+struct plan_facts;
 struct plan_states;
 struct store;
 
@@ -18,21 +19,24 @@ struct store;
 void dangers_add(struct plan_reply *plan, enum deploy_level level, int reason, const char *object,
                  const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 
-/* Add a finding to @plan for the data and the protection (sign-in, allowed addresses, egress rules)
- * that the services of @stack have now (states->before) but would lose by the deploy
- * (states->after). This also adds the plan's "data" items, which list the changes of storage
- * (storage_changes.h). */
-void dangers_compare(const struct plan_states *states, const char *stack, struct plan_reply *plan);
+/* Add findings to @plan that compare what the containers of @stack get now (states->before) and
+ * after the deploy (states->after): the data at each path (storage_changes.h, slot_changes.h), the
+ * servers on each database's files, and who can reach what (access_changes.h). This also adds the
+ * plan's "data" items. If @facts is NULL, the VOLUMEs of images are taken to stay as they are. */
+void dangers_compare(const struct plan_states *states, const struct plan_facts *facts,
+                     const char *stack, struct plan_reply *plan);
 
-/* Add a finding to @plan if @request lacks variables or optional files that the stack was last
- * deployed with. @states has the cluster's state before and after @request. */
-void dangers_find_unset(const struct plan_states *states, const struct deploy_request *request,
-                        struct plan_reply *plan);
+/* Add findings to @plan for the variables and secrets that services lose by @request
+ * (setting_changes.h). This does nothing unless @request has whole Compose files, because values go
+ * back in a rollback. @states has the cluster's state before and after @request. */
+void dangers_find_unset(const struct plan_states *states, const struct plan_facts *facts,
+                        const struct deploy_request *request, struct plan_reply *plan);
 
 /* Add a finding to @plan for each service that is no longer in the Compose file, but would keep
  * writing to storage that @request gives to another service, as happens after a rename. Then change
  * @request so that it removes the old service. If @request only warns of dangers, return
- * ERR_INVALID instead, so that two writers are never started by accident. */
+ * ERR_INVALID instead, so that two writers are never started by accident. That is also the result
+ * if the other writer is in the file, but is not selected and no longer has the storage there. */
 int dangers_replace_writers(struct store *store, struct deploy_request *request,
                             struct plan_reply *plan, struct err *err);
 

@@ -2,24 +2,14 @@
 #include "node/plan/layer_plan.h"
 
 #include "base/base.h"
+#include "base/fs/fileset.h"
 #include "base/reason.h"
 #include "node/plan/dangerous_changes.h"
 #include "node/plan/node_loss_risks.h"
 #include "store/spec/spec_change.h"
+#include "store/storage/host_path.h"
+#include "store/storage/storage.h"
 #include "store/task/task_layer.h"
-
-/* Returns NULL if @task has no data. */
-static const struct written_files *written_by(const struct task *task,
-                                              const struct plan_facts *facts)
-{
-    const struct survey_reply *survey = facts ? plan_facts_of(facts, task->node_id) : NULL;
-    const struct written_files *files = &task->written;
-    for (size_t i = 0; survey && i < survey->layers_n; i++)
-        if (survey->layers[i].task_id == task->id &&
-            written_files_are_valid(&survey->layers[i].written))
-            files = &survey->layers[i].written;
-    return files->directories_n > 0 && task->state != TASK_COMPLETE ? files : NULL;
-}
 
 static void put_written(const struct written_files *files, struct buf *out)
 {
@@ -47,6 +37,7 @@ struct layer_writer {
     const struct service *service;
     const struct written_files *files;
     struct written_files exposed; /* those of @files that the service has no mount for */
+    const struct plan_facts *facts;
 };
 
 static void for_each_writer(const struct plan_states *states, const char *stack,
@@ -57,12 +48,12 @@ static void for_each_writer(const struct plan_states *states, const char *stack,
     size_t n;
     store_list(states->before, TABLE_TASK, BY_NONE, 0, &tasks, &n);
     for (size_t i = 0; i < n; i++) {
-        const struct written_files *files = written_by(&tasks[i], facts);
+        const struct written_files *files = plan_facts_written(facts, &tasks[i]);
         if (!files || !str_equal(tasks[i].stack, stack))
             continue;
         cleanup_of(spec) struct spec spec = {0};
         cleanup_of(service) struct service service = {0};
-        struct layer_writer w = {&tasks[i], &spec, &service, files, {0}};
+        struct layer_writer w = {&tasks[i], &spec, &service, files, {0}, facts};
         if (store_task_spec(states->before, w.task, &spec) < 0 ||
             store_get(states->after, TABLE_SERVICE, w.task->service_id, &service) < 0 ||
             !task_layer_matters(&spec) || service.spec.no_affinity)
@@ -76,7 +67,8 @@ static void for_each_writer(const struct plan_states *states, const char *stack,
     record_free_list(&task_type, tasks, n);
 }
 
-static void warn_once(const struct layer_writer *w, const char *fate, struct plan_reply *reply)
+static void warn_once(const struct layer_writer *w, enum deploy_level level, const char *fate,
+                      struct plan_reply *reply)
 {
     cleanup_free char *title = str_printf("%s.%s", w->task->stack, w->task->service);
     cleanup_buf struct buf text = BUF_INIT;
@@ -87,17 +79,58 @@ static void warn_once(const struct layer_writer *w, const char *fate, struct pla
     put_written(w->files, &text);
     buf_printf(&text, ": %s", fate);
     put_cure(&w->exposed, w->task->service, &text);
-    dangers_add(reply, DEPLOY_WARNING, REASON_WRITTEN_FILES, title, "%s %s", title, text.data);
+    dangers_add(reply, level, REASON_WRITTEN_FILES, title, "%s %s", title, text.data);
+}
+
+static bool overlaps_written(const struct written_files *files, const char *target)
+{
+    cleanup_free char *path = host_path_clean(str_or_empty(target));
+    for (size_t i = 0; i < files->directories_n; i++)
+        if (!str_equal(files->directories[i], WRITTEN_ELSEWHERE) &&
+            (fileset_below(path, files->directories[i]) ||
+             fileset_below(files->directories[i], path)))
+            return true;
+    return false;
+}
+
+/* A new volume says that the files are data, and the program finds it without them. */
+static bool gets_volume_over_files(const struct layer_writer *w)
+{
+    const struct spec *new = &w->service->spec;
+    const struct surveyed_image *was = plan_facts_any_image(w->facts, w->spec);
+    const struct surveyed_image *is = plan_facts_any_image(w->facts, new);
+    for (size_t i = 0; i < new->mounts_n; i++) {
+        cleanup_free char *path = host_path_clean(new->mounts[i].target);
+        if (!new->mounts[i].read_only && storage_of_mount(&new->mounts[i], NULL) != STORAGE_COPY &&
+            !survival_is_mounted_over(w->spec, path) && overlaps_written(w->files, path))
+            return true;
+    }
+    /* Nobody sees in the file that an image has a new VOLUME, so a doubt is enough. */
+    const bool may_be_anywhere =
+        names_include(w->files->directories, w->files->directories_n, WRITTEN_ELSEWHERE);
+    for (size_t i = 0; was && is && i < is->volumes_n; i++) {
+        cleanup_free char *path = host_path_clean(str_or_empty(is->volumes[i]));
+        if (!plan_facts_declares(was, path) && !survival_is_mounted_over(new, path) &&
+            (may_be_anywhere || overlaps_written(w->files, path)))
+            return true;
+    }
+    return false;
 }
 
 static void warn_of_replacement(const struct layer_writer *w, void *arg)
 {
     if (w->task->desired != DESIRED_RUN)
         return;
+    const enum deploy_level level =
+        !w->service->removed && gets_volume_over_files(w) ? DEPLOY_DANGEROUS : DEPLOY_WARNING;
     if (!task_layer_is_kept(w->task, w->spec, w->service))
-        warn_once(w, "this deploy deletes them with their container", arg);
+        warn_once(w, level,
+                  level == DEPLOY_DANGEROUS
+                      ? "this deploy deletes them, and the service gets an empty volume"
+                      : "this deploy deletes them with their container",
+                  arg);
     else if (spec_change(w->spec, &w->service->spec) == SPEC_REPLACE)
-        warn_once(w,
+        warn_once(w, level,
                   "this deploy keeps them as old data, which 'wherry volume old restore NAME "
                   "VOLUME' puts into a volume",
                   arg);
@@ -106,15 +139,19 @@ static void warn_of_replacement(const struct layer_writer *w, void *arg)
 static void warn_of_exposure(const struct layer_writer *w, void *arg)
 {
     if (w->task->desired == DESIRED_RUN)
-        warn_once(w, "a task that replaces it starts without them", arg);
+        warn_once(w, DEPLOY_WARNING, "a task that replaces it starts without them", arg);
 }
 
 void layer_plan_deploy(const struct plan_states *states, const char *stack,
                        const struct plan_facts *facts, struct plan_reply *reply)
 {
     for_each_writer(states, stack, facts, warn_of_replacement, reply);
-    if (facts)
-        for_each_writer(states, stack, facts, warn_of_exposure, reply);
+}
+
+void layer_plan_exposure(const struct plan_states *states, const char *stack,
+                         const struct plan_facts *facts, struct plan_reply *reply)
+{
+    for_each_writer(states, stack, facts, warn_of_exposure, reply);
 }
 
 /* A task that the deploy replaces counts too, because the next one will write the same. */
@@ -183,7 +220,7 @@ void layer_plan_drain(struct store *store, int64_t node_id, bool live,
     store_list(store, TABLE_TASK, BY_NODE_ID, node_id, &tasks, &n);
     for (size_t i = 0; i < n; i++) {
         const struct task *t = &tasks[i];
-        const struct written_files *files = written_by(t, facts);
+        const struct written_files *files = plan_facts_written(facts, t);
         struct buf text = BUF_INIT;
         if (!files || !leaves_layer(store, t, live))
             continue;

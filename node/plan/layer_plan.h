@@ -14,10 +14,14 @@
 
 struct risks;
 
-/* Add a warning to @reply for each service of @stack whose new tasks will lack such data. With
- * @facts, also warn of the data that the deploy leaves where it is. */
+/* Add a finding to @reply for each service of @stack whose new tasks will lack such data. It is
+ * dangerous if they get a new volume in its place, from the file or from their image. */
 void layer_plan_deploy(const struct plan_states *states, const char *stack,
                        const struct plan_facts *facts, struct plan_reply *reply);
+
+/* Add a warning to @reply for each other service of @stack that has such data. */
+void layer_plan_exposure(const struct plan_states *states, const char *stack,
+                         const struct plan_facts *facts, struct plan_reply *reply);
 
 /* Add to @risks the data for which @stack still has no volume after the deploy. */
 void layer_plan_risks(const struct plan_states *states, const char *stack,

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "store/replication/replication.h"
+#include "store/storage/host_path.h"
 
 enum {
     NAMES_MAX = 3,
@@ -41,6 +42,37 @@ const struct surveyed_image *plan_facts_image(const struct plan_facts *facts,
     return NULL;
 }
 
+const struct surveyed_image *plan_facts_any_image(const struct plan_facts *facts,
+                                                  const struct spec *spec)
+{
+    for (size_t i = 0; facts && i < facts->registries.images_n; i++)
+        if (str_equal(facts->registries.images[i].name, plan_facts_image_name(spec)))
+            return &facts->registries.images[i];
+    return facts ? plan_facts_image(facts, spec, 0) : NULL;
+}
+
+bool plan_facts_declares(const struct surveyed_image *image, const char *path)
+{
+    bool found = false;
+    for (size_t i = 0; image && i < image->volumes_n && !found; i++) {
+        cleanup_free char *own = host_path_clean(str_or_empty(image->volumes[i]));
+        found = str_equal(own, path);
+    }
+    return found;
+}
+
+const struct written_files *plan_facts_written(const struct plan_facts *facts,
+                                               const struct task *task)
+{
+    const struct survey_reply *survey = facts ? plan_facts_of(facts, task->node_id) : NULL;
+    const struct written_files *files = &task->written;
+    for (size_t i = 0; survey && i < survey->layers_n; i++)
+        if (survey->layers[i].task_id == task->id &&
+            written_files_are_valid(&survey->layers[i].written))
+            files = &survey->layers[i].written;
+    return files->directories_n > 0 && task->state != TASK_COMPLETE ? files : NULL;
+}
+
 /* NULL if @node lacks nothing, or could never hold copies. */
 static const char *lack_of(const struct plan_facts *facts, const struct node *node)
 {
@@ -77,6 +109,10 @@ void plan_facts_release(struct plan_facts *facts)
 {
     for (size_t i = 0; i < facts->nodes_n; i++)
         record_release(&survey_reply_type, &facts->nodes[i].survey);
+    record_release(&survey_reply_type, &facts->registries);
+    for (size_t i = 0; i < facts->empty_secrets_n; i++)
+        free(facts->empty_secrets[i]);
+    free(facts->empty_secrets);
     free(facts->nodes);
     free(facts->disks);
     *facts = (struct plan_facts){0};

@@ -24,6 +24,9 @@ struct plan_facts {
     size_t nodes_n;
     struct node_disk *disks; /* the free disk space of those nodes */
     size_t disks_n;
+    struct survey_reply registries; /* only images, which no node has yet */
+    char **empty_secrets;           /* versions, such as "app_db@3" */
+    size_t empty_secrets_n;
 };
 
 /* Add the answer of node @node_id to @facts. Takes ownership of the contents of @survey. */
@@ -39,6 +42,19 @@ const char *plan_facts_image_name(const struct spec *spec);
  * have the image. If @node_id is 0, any node counts. */
 const struct surveyed_image *plan_facts_image(const struct plan_facts *facts,
                                               const struct spec *spec, int64_t node_id);
+
+/* Return what a node or a registry has said about the image of @spec, or NULL. @facts may be NULL.
+ */
+const struct surveyed_image *plan_facts_any_image(const struct plan_facts *facts,
+                                                  const struct spec *spec);
+
+/* Return true if @image, which may be NULL, has a VOLUME at the clean @path. */
+bool plan_facts_declares(const struct surveyed_image *image, const char *path);
+
+/* Return the data that @task has written outside its volumes, or NULL if it has none. If @facts is
+ * NULL or lacks the task, this is what the state says. The result is borrowed. */
+const struct written_files *plan_facts_written(const struct plan_facts *facts,
+                                               const struct task *task);
 
 /* Append to @out why nodes in @view cannot hold copies of replicated volumes, in the form "n1, n2:
  * drbdsetup is missing: ...". */

@@ -18,6 +18,7 @@
 #include "store/spec/options.h"
 #include "store/spec/sidecars.h"
 #include "store/spec/spec_change.h"
+#include "store/storage/storage.h"
 #include "store/task/run_once.h"
 
 static void add(struct plan_reply *reply, const char *action, char *object, const char *node,
@@ -69,6 +70,71 @@ static void describe_mounts(const struct spec *a, const struct spec *b, struct b
         add_name(out, "mounts");
 }
 
+/* The names of the variables that differ, as they are found. */
+struct changed_names {
+    struct buf text;
+    size_t n;
+};
+
+static void note_changed(struct changed_names *names, const char *entry)
+{
+    enum {
+        NAMED_MAX = 10,
+    };
+    if (names->n++ < NAMED_MAX)
+        buf_printf(&names->text, "%s%.*s", names->text.len ? ", " : "", (int)strcspn(entry, "="),
+                   entry);
+    else if (names->n == NAMED_MAX + 1)
+        buf_puts(&names->text, " and more");
+}
+
+static void put_changed(const char *field, struct changed_names *names, struct buf *out)
+{
+    add_name(out, field);
+    if (names->n > 0)
+        buf_printf(out, " (%s)", names->text.data);
+    buf_release(&names->text);
+}
+
+/* "environment (LEVEL, PW)". Values are left out, since they may be passwords. */
+static void describe_environment(const struct spec *a, const struct spec *b, struct buf *out)
+{
+    struct changed_names names = {BUF_INIT, 0};
+    for (size_t i = 0; i < b->environment_n; i++)
+        if (!names_include(a->environment, a->environment_n, b->environment[i]))
+            note_changed(&names, str_or_empty(b->environment[i]));
+    for (size_t i = 0; i < a->environment_n; i++) {
+        const char *entry = str_or_empty(a->environment[i]);
+        cleanup_free char *name = str_printf("%.*s", (int)strcspn(entry, "="), entry);
+        if (!spec_variable_value(b, name))
+            note_changed(&names, name);
+    }
+    put_changed("environment", &names, out);
+}
+
+static const struct content_ref *find_secret_variable(const struct spec *spec, const char *name)
+{
+    for (size_t i = 0; i < spec->secrets_n; i++)
+        if (str_equal(spec->secrets[i].variable, name))
+            return &spec->secrets[i];
+    return NULL;
+}
+
+/* Likewise for the secrets that are variables. */
+static void describe_secrets(const struct spec *a, const struct spec *b, struct buf *out)
+{
+    struct changed_names names = {BUF_INIT, 0};
+    for (const struct content_ref *s = b->secrets; s && s < b->secrets + b->secrets_n; s++) {
+        const struct content_ref *was = find_secret_variable(a, s->variable);
+        if (*str_or_empty(s->variable) && !(was && record_equal(&content_ref_type, was, s)))
+            note_changed(&names, s->variable);
+    }
+    for (const struct content_ref *s = a->secrets; s && s < a->secrets + a->secrets_n; s++)
+        if (*str_or_empty(s->variable) && !find_secret_variable(b, s->variable))
+            note_changed(&names, s->variable);
+    put_changed("secrets", &names, out);
+}
+
 /* Names of the fields in which two records differ, "image, environment"; of the options of a
  * container each by its own. */
 static void differences(const struct record_type *type, const void *a, const void *b,
@@ -81,6 +147,10 @@ static void differences(const struct record_type *type, const void *a, const voi
             continue;
         if (type == &spec_type && strcmp(f->name, "image_digest") == 0)
             describe_digest(a, b, out);
+        else if (type == &spec_type && strcmp(f->name, "environment") == 0)
+            describe_environment(a, b, out);
+        else if (type == &spec_type && strcmp(f->name, "secrets") == 0)
+            describe_secrets(a, b, out);
         else if (f->type == &mount_spec_type)
             describe_mounts(a, b, out);
         else if (f->type == &container_options_type)
@@ -249,7 +319,6 @@ static void compare_services(struct plan_reply *reply, struct store *old, struct
             record_release(&service_type, &before);
     }
     record_free_list(&service_type, services, n);
-    dangers_compare(&states, deploy->name, reply);
 }
 
 static const char *describe_conversion(const struct volume *volume)
@@ -279,6 +348,13 @@ static void compare_volume(struct plan_reply *reply, const struct volume *old,
         add(reply, "resize", str_copy(new->name), "", "its min-size changes");
     if (!str_equal(str_or_empty(old->backup), str_or_empty(new->backup)))
         add(reply, "update", str_copy(new->name), "", "backup schedule");
+    /* The services that mount it have items for its options. */
+    if (!reply->changes && reply->items_n == before && !storage_same_mount(old, new))
+        add(reply, "update", str_copy(new->name), "", "driver_opts");
+    if (!record_equal(&volume_type,
+                      &(struct volume){.labels = old->labels, .labels_n = old->labels_n},
+                      &(struct volume){.labels = new->labels, .labels_n = new->labels_n}))
+        add(reply, "update", str_copy(new->name), "", "labels");
     reply->changes |= reply->items_n > before;
 }
 
@@ -295,6 +371,43 @@ static void compare_volumes(struct plan_reply *reply, struct store *old, struct 
     record_free_list(&volume_type, volumes, n);
 }
 
+/* What a file says about @network. The result borrows from it. */
+static struct deploy_network settings_of_network(const struct network *network)
+{
+    return (struct deploy_network){.ipv6 = *str_or_empty(network->prefix6),
+                                   .prefix6 = network->own_range6 ? network->prefix6 : NULL,
+                                   .ip_range = network->ip_range,
+                                   .internal = network->internal,
+                                   .attachable = network->attachable,
+                                   .lan = network->lan,
+                                   .labels = network->labels,
+                                   .labels_n = network->labels_n};
+}
+
+/* A new network goes without saying if it comes with the services that use it. */
+static void compare_networks(struct plan_reply *reply, struct store *old, struct store *new)
+{
+    const bool changes_services = reply->changes;
+    struct network *networks;
+    size_t n;
+    store_list(new, TABLE_NETWORK, BY_NONE, 0, &networks, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(network) struct network before = {0};
+        cleanup_buf struct buf changed = BUF_INIT;
+        const bool is_known = store_get(old, TABLE_NETWORK, networks[i].id, &before) == 0;
+        const struct deploy_network was = settings_of_network(&before);
+        const struct deploy_network is = settings_of_network(&networks[i]);
+        differences(&deploy_network_type, &was, &is, &changed);
+        if (is_known ? changed.len == 0 : changes_services)
+            continue;
+        cleanup_free char *detail =
+            str_printf("network%s%s", changed.len > 0 ? ": " : "", str_or_empty(changed.data));
+        add(reply, is_known ? "update" : "create", str_copy(networks[i].name), "", detail);
+        reply->changes = true;
+    }
+    record_free_list(&network_type, networks, n);
+}
+
 static int make_plan(struct store *store, const struct change_stack_deploy *deploy, bool brief,
                      const struct plan_order *order, struct plan_reply *ret_reply, struct err *err)
 {
@@ -308,17 +421,21 @@ static int make_plan(struct store *store, const struct change_stack_deploy *depl
     if (rv == 0) {
         compare_services(ret_reply, store, copy, deploy);
         compare_volumes(ret_reply, store, copy);
-        layer_plan_deploy(&(struct plan_states){store, copy}, deploy->name, facts, ret_reply);
+        compare_networks(ret_reply, store, copy);
+        const struct plan_states states = {.before = store, .after = copy};
+        dangers_compare(&states, facts ?: order->survey, deploy->name, ret_reply);
+        layer_plan_deploy(&states, deploy->name, facts ?: order->survey, ret_reply);
+        if (facts)
+            layer_plan_exposure(&states, deploy->name, facts, ret_reply);
         if (order->request)
-            dangers_find_unset(&(struct plan_states){store, copy}, order->request, ret_reply);
+            dangers_find_unset(&states, order->survey, order->request, ret_reply);
         bool rests = facts && foresee_rest(copy, facts);
         if (!brief) {
             foresee_tasks(store, copy, deploy->name, ret_reply);
             sleep_plan(copy, deploy->name, ret_reply);
         }
         if (facts)
-            survival_plan(&(struct plan_states){store, copy}, rests, deploy->name, facts,
-                          ret_reply);
+            survival_plan(&states, rests, deploy->name, facts, ret_reply);
     }
     store_free(copy);
     return rv;

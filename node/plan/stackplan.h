@@ -24,14 +24,16 @@ struct plan_order {
     /* What the nodes have said, or NULL for a brief plan. With these, the last items say whether
      * the stack survives the loss of a node (node_loss_survival.h). */
     const struct plan_facts *facts;
+    /* What is known about images, written files and secrets, also for a brief plan; or NULL. */
+    const struct plan_facts *survey;
 };
 
 /* As stack_plan(), but @reply may have findings already. */
 int stack_plan_request(struct store *store, const struct plan_order *order,
                        struct plan_reply *reply, struct err *err);
 
-/* Append the names of the fields in which two specs differ, "image, environment"; nothing when they
- * are the same. */
+/* Append the names of the fields in which two specs differ, and of the variables among them, as in
+ * "image, environment (LEVEL)"; nothing when they are the same. */
 void spec_differences(const struct spec *a, const struct spec *b, struct buf *out);
 
 #endif

@@ -5,6 +5,9 @@
 #include "base/fs/fileset.h"
 #include "base/reason.h"
 #include "node/plan/dangerous_changes.h"
+#include "node/plan/node_facts_for_plan.h"
+#include "node/plan/node_loss_risks.h"
+#include "store/offsite/detect_database.h"
 #include "store/resource_owner.h"
 #include "store/storage/locate_task_data.h"
 #include "store/storage/storage.h"
@@ -62,11 +65,19 @@ static char *location_of(const struct mount_spec *mount, const struct volume *vo
     return str_printf("%s%s", root, str_equal(rest, "/") ? "" : rest);
 }
 
-/* @data is what @mount leads to, or NULL. The client tells of anonymous volumes, since only nodes
- * know an image's. */
-static bool may_have_written(const struct mount_spec *mount, const struct dataset *data)
+/* True if the home of @volume has nothing in it but the files that were deployed. */
+static bool is_as_deployed(const struct plan_facts *facts, const struct volume *volume)
 {
-    if (!data || mount->read_only)
+    const struct survey_reply *survey =
+        facts && volume ? plan_facts_of(facts, volume->home_node_id) : NULL;
+    return survey && names_include(survey->unchanged, survey->unchanged_n, volume->name);
+}
+
+/* @data is what @mount leads to, or NULL. Anonymous volumes are left to slot_changes.h. */
+static bool may_have_written(const struct plan_facts *facts, const struct mount_spec *mount,
+                             const struct dataset *data)
+{
+    if (!data || mount->read_only || (data->copies_n == 1 && is_as_deployed(facts, data->volume)))
         return false;
     if (data->kind == DATASET_SLOT)
         return *str_or_empty(mount->per_replica);
@@ -74,9 +85,8 @@ static bool may_have_written(const struct mount_spec *mount, const struct datase
     return data->copies_n > 0 || data->is_shared || data->kind == DATASET_HOST_PATH;
 }
 
-/* The innermost mount of @spec that has the clean @path; *@ret_inside is what is left of it. */
-static const struct mount_spec *find_mount(const struct spec *spec, const char *path,
-                                           const char **ret_inside)
+const struct mount_spec *storage_mount_at(const struct spec *spec, const char *path,
+                                          const char **ret_inside)
 {
     const struct mount_spec *found = NULL;
     for (size_t i = 0; i < spec->mounts_n; i++) {
@@ -90,16 +100,37 @@ static const struct mount_spec *find_mount(const struct spec *spec, const char *
     return found;
 }
 
-static bool mounts_location(struct store *store, const struct spec *spec, const char *location)
+bool storage_mount_is_blank(struct store *store, const struct mount_spec *mount)
 {
-    bool found = false;
-    for (size_t i = 0; i < spec->mounts_n && !found; i++) {
+    cleanup_of(volume) struct volume volume = {0};
+    find_volume(store, mount, &volume);
+    return !mount->read_only && storage_of_mount(mount, NULL) != STORAGE_COPY &&
+           !*str_or_empty(volume.files) && !*str_or_empty(volume.folder);
+}
+
+/* Where the containers of @spec have the files at the clean @path; NULL if no mount has them. */
+static char *location_at(struct store *store, const struct spec *spec, const char *path)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    const char *inside = "";
+    const struct mount_spec *mount = storage_mount_at(spec, path, &inside);
+    if (mount)
+        find_volume(store, mount, &volume);
+    return mount ? location_of(mount, &volume, inside) : NULL;
+}
+
+/* The mount of @spec whose root is @location, or NULL. */
+static const struct mount_spec *mounts_location(struct store *store, const struct spec *spec,
+                                                const char *location)
+{
+    for (size_t i = 0; i < spec->mounts_n; i++) {
         cleanup_of(volume) struct volume volume = {0};
         find_volume(store, &spec->mounts[i], &volume);
         cleanup_free char *own = location_of(&spec->mounts[i], &volume, "");
-        found = str_equal(own, location);
+        if (str_equal(own, location))
+            return &spec->mounts[i];
     }
-    return found;
+    return NULL;
 }
 
 /* The client tells of a new version of the same file. */
@@ -124,48 +155,217 @@ static bool mounts_replica_volume(const struct spec *spec, const char *name)
     return false;
 }
 
-/* What @spec has at the place of the old @mount instead, in words; NULL if that needs none. */
-static char *describe_switch(const struct plan_states *states, const struct mount_spec *mount,
-                             const struct dataset *data, const struct spec *spec)
+/* One writable mount of a service, with the service before and after the deploy. */
+struct data_mount {
+    const struct stack_comparison *c;
+    const struct service *old, *new;
+    const struct mount_spec *mount;
+    const struct dataset *data;
+    const char *target; /* clean */
+};
+
+static void report_switch(const struct data_mount *m, enum deploy_level level, const char *path,
+                          const char *to, const char *from)
 {
-    cleanup_of(volume) struct volume old = {0}, new = {0};
-    cleanup_free char *target = host_path_clean(mount->target);
-    const char *inside = "";
-    const struct mount_spec *successor = find_mount(spec, target, &inside);
-    if (!may_have_written(mount, data) || (!successor && mount->kind != MOUNT_VOLUME))
-        return NULL;
-    if (data->kind == DATASET_SLOT && stateful_has_volume(spec, mount->per_replica) &&
-        !mounts_replica_volume(spec, mount->per_replica))
-        return NULL; /* a sidecar mounts it now */
-    if (data->kind == DATASET_FILE)
-        return describe_file_switch(mount, successor, spec);
-    find_volume(states->before, mount, &old);
-    /* A copy is made of the directory that the tasks wrote to. */
-    if (successor && *str_or_empty(old.folder) && storage_of_mount(successor, NULL) == STORAGE_COPY)
-        return NULL;
-    if (successor)
-        find_volume(states->after, successor, &new);
-    cleanup_free char *from = location_of(mount, &old, "");
-    cleanup_free char *to =
-        successor ? location_of(successor, &new, inside) : str_copy("no volume");
-    if (str_equal(from, to) || mounts_location(states->after, spec, from))
-        return NULL;
-    return str_printf("%s gets %s instead of %s; the earlier data is neither copied nor deleted",
-                      target, to, from);
+    cleanup_free char *title = str_printf("%s.%s", m->new->stack, m->new->name);
+    cleanup_free char *detail = str_printf(
+        "%s gets %s instead of %s; the earlier data is neither copied nor deleted", path, to, from);
+    add_change(m->c->plan, level, title, detail);
 }
 
-void storage_plan_switches(const struct plan_states *states, const struct data_index *before,
-                           const struct service *old, const struct service *new,
-                           struct plan_reply *reply)
+/* True if the program gets nothing new from which it could learn of another path. */
+static bool differs_only_in_mounts(const struct spec *old, const struct spec *new)
+{
+    struct spec same = *new; /* shallow */
+    same.mounts = old->mounts;
+    same.mounts_n = old->mounts_n;
+    for (size_t i = 0; i < new->mounts_n; i++) {
+        bool is_known = !*str_or_empty(new->mounts[i].digest);
+        for (size_t k = 0; k < old->mounts_n; k++)
+            is_known |= str_equal(old->mounts[k].digest, new->mounts[i].digest);
+        if (!is_known)
+            return false;
+    }
+    return record_equal(&spec_type, old, &same);
+}
+
+static bool has_image_volume(const struct data_mount *m)
+{
+    return plan_facts_declares(plan_facts_any_image(m->c->facts, &m->new->spec), m->target);
+}
+
+/* True if the program is known to keep data at the path, whatever is mounted there. */
+static bool is_data_directory(const struct data_mount *m)
+{
+    return has_image_volume(m) ||
+           (*offsite_database_of_image(&m->new->spec) &&
+            offsite_data_rank(&m->new->spec, m->target) == DATA_RANK_DATABASE);
+}
+
+/* The same data is at @moved now. True if the program can be expected to look there. */
+static bool follows_mount(const struct data_mount *m, const struct mount_spec *moved,
+                          bool is_replaced)
+{
+    const struct spec *old = &m->old->spec, *new = &m->new->spec;
+    cleanup_free char *path = host_path_clean(moved->target);
+    cleanup_free char *was = location_at(m->c->states->before, old, path);
+    cleanup_free char *is = location_at(m->c->states->after, new, path);
+    if (spec_mentions_path(new, path) && !spec_mentions_path(old, path))
+        return true;
+    return !is_replaced && !is_data_directory(m) &&
+           (str_equal(was, is) || !differs_only_in_mounts(old, new));
+}
+
+/* True if another service writes to @location both before and after the deploy. */
+static bool stays_in_use(const struct data_mount *m, const char *location)
+{
+    FOR_EACH_IN_STACK (old, &m->c->before) {
+        const struct service *new = stack_services_find(&m->c->after, old->name);
+        const struct mount_spec *kept =
+            new &&mounts_location(m->c->states->before, &old->spec, location)
+                ? mounts_location(m->c->states->after, &new->spec, location)
+                : NULL;
+        if (kept && !kept->read_only)
+            return true;
+    }
+    return false;
+}
+
+/* Host paths also bring logs, sockets and settings of the node. */
+static bool is_host_data(const struct data_mount *m)
+{
+    bool has_data = false;
+    for (size_t i = 0; i < m->data->copies_n; i++)
+        has_data |= !m->data->copies[i].is_unwritten;
+    return has_data && offsite_data_rank(&m->old->spec, m->target) != DATA_RANK_UNLIKELY;
+}
+
+/* Compare what is at the mount point. Returns true after a finding. */
+static bool compare_root(const struct data_mount *m)
+{
+    const struct plan_states *states = m->c->states;
+    const struct spec *spec = &m->new->spec;
+    cleanup_of(volume) struct volume old = {0};
+    const char *inside = "";
+    const struct mount_spec *successor = storage_mount_at(spec, m->target, &inside);
+    if (m->data->kind == DATASET_SLOT && stateful_has_volume(spec, m->mount->per_replica) &&
+        !mounts_replica_volume(spec, m->mount->per_replica))
+        return false; /* a sidecar mounts it now */
+    find_volume(states->before, m->mount, &old);
+    /* A copy is made of the directory that the tasks wrote to. */
+    if (successor && *str_or_empty(old.folder) && storage_of_mount(successor, NULL) == STORAGE_COPY)
+        return false;
+    cleanup_free char *from = location_of(m->mount, &old, "");
+    cleanup_free char *to = location_at(states->after, spec, m->target);
+    const struct mount_spec *moved = mounts_location(states->after, spec, from);
+    /* An init container may have another mount at the same path. */
+    if (str_equal(from, to) || (moved && (str_equal(moved->target, m->mount->target) ||
+                                          moved->step != 0 || follows_mount(m, moved, to != NULL))))
+        return false;
+    const bool is_dropped = !to && !moved && !is_data_directory(m);
+    if (is_dropped && m->mount->kind != MOUNT_VOLUME && !is_host_data(m))
+        return false;
+    report_switch(m, is_dropped && stays_in_use(m, from) ? DEPLOY_WARNING : DEPLOY_DANGEROUS,
+                  m->target,
+                  to
+                      ?: has_image_volume(m) ? "an anonymous volume"
+                                             : "no volume",
+                  from);
+    return true;
+}
+
+/* A new mount inside the old one hides a part of its data. Returns true after a finding. */
+static bool compare_nested(const struct data_mount *m)
+{
+    const struct plan_states *states = m->c->states;
+    const struct spec *spec = &m->new->spec;
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        cleanup_free char *path = host_path_clean(spec->mounts[i].target);
+        const char *inside = "";
+        if (storage_mount_at(&m->old->spec, path, &inside) != m->mount || !*inside ||
+            spec->mounts[i].step != m->mount->step ||
+            !storage_mount_is_blank(states->after, &spec->mounts[i]))
+            continue;
+        cleanup_free char *from = location_at(states->before, &m->old->spec, path);
+        cleanup_free char *to = location_at(states->after, spec, path);
+        cleanup_free char *root = location_at(states->before, &m->old->spec, m->target);
+        /* If the old mount has only moved there, compare_root() has judged that. */
+        if (str_equal(from, to) || str_equal(root, to))
+            continue;
+        report_switch(m, DEPLOY_DANGEROUS, path, to, from);
+        return true;
+    }
+    return false;
+}
+
+/* The image keeps its data elsewhere now, as PostgreSQL's does since version 18. Returns true
+ * after a finding. */
+static bool compare_image_volume(const struct data_mount *m)
+{
+    const struct surveyed_image *was = plan_facts_any_image(m->c->facts, &m->old->spec);
+    const struct surveyed_image *is = plan_facts_any_image(m->c->facts, &m->new->spec);
+    if (!is || !plan_facts_declares(was, m->target) || plan_facts_declares(is, m->target) ||
+        spec_mentions_path(&m->new->spec, m->target))
+        return false;
+    for (size_t i = 0; i < is->volumes_n; i++) {
+        cleanup_free char *path = host_path_clean(str_or_empty(is->volumes[i]));
+        if (plan_facts_declares(was, path) || survival_is_mounted_over(&m->new->spec, path))
+            continue;
+        cleanup_free char *from = location_at(m->c->states->before, &m->old->spec, m->target);
+        cleanup_free char *place = str_printf("the new image's VOLUME at %s", path);
+        report_switch(m, DEPLOY_DANGEROUS, place, "an anonymous volume", from);
+        return true;
+    }
+    return false;
+}
+
+/* PostgreSQL makes a new database wherever PGDATA leads. */
+static void compare_pgdata(const struct data_mount *m)
+{
+    static const char usual[] = "/var/lib/postgresql/data";
+    const char *was = spec_variable_value(&m->old->spec, "PGDATA") ?: usual;
+    const char *is = spec_variable_value(&m->new->spec, "PGDATA") ?: usual;
+    if (*was != '/' || *is != '/' || str_equal(was, is))
+        return;
+    cleanup_free char *old_path = host_path_clean(was), *new_path = host_path_clean(is);
+    const char *inside = "";
+    /* Below a mount of its parent, the default depends on the version. */
+    if (storage_mount_at(&m->old->spec, old_path, &inside) != m->mount ||
+        ((was == usual || is == usual) && strlen(m->target) < strlen(usual) &&
+         fileset_below(usual, m->target)))
+        return;
+    cleanup_free char *from = location_at(m->c->states->before, &m->old->spec, old_path);
+    cleanup_free char *to = location_at(m->c->states->after, &m->new->spec, new_path);
+    if (!str_equal(from, to))
+        report_switch(m, DEPLOY_DANGEROUS, "PGDATA", to ?: "no volume", from);
+}
+
+static void compare_file(const struct data_mount *m)
+{
+    const char *inside = "";
+    const struct mount_spec *successor = storage_mount_at(&m->new->spec, m->target, &inside);
+    cleanup_free char *detail =
+        successor ? describe_file_switch(m->mount, successor, &m->new->spec) : NULL;
+    cleanup_free char *title = str_printf("%s.%s", m->new->stack, m->new->name);
+    if (detail)
+        add_change(m->c->plan, DEPLOY_DANGEROUS, title, detail);
+}
+
+static void compare_mounts(const struct stack_comparison *c, const struct data_index *before,
+                           const struct service *old, const struct service *new)
 {
     cleanup_datasets struct datasets all = datasets_of_service(before, old, &old->spec);
     for (size_t i = 0; i < old->spec.mounts_n; i++) {
         const struct mount_spec *mount = &old->spec.mounts[i];
-        cleanup_free char *detail =
-            describe_switch(states, mount, datasets_find_mounted(&all, mount), &new->spec);
-        cleanup_free char *title = detail ? str_printf("%s.%s", new->stack, new->name) : NULL;
-        if (detail)
-            add_change(reply, DEPLOY_DANGEROUS, title, detail);
+        cleanup_free char *target = host_path_clean(mount->target);
+        const struct data_mount m = {c,     old, new, mount, datasets_find_mounted(&all, mount),
+                                     target};
+        if (!may_have_written(c->facts, mount, m.data))
+            continue;
+        if (m.data->kind == DATASET_FILE)
+            compare_file(&m);
+        else if (!compare_root(&m) && !compare_nested(&m) && !compare_image_volume(&m))
+            compare_pgdata(&m);
     }
 }
 
@@ -227,9 +427,13 @@ static void list_new_volumes(const struct plan_states *states, const struct stac
     record_free_list(&volume_type, volumes, n);
 }
 
-void storage_plan_unmounted(const struct plan_states *states, const struct data_index *before,
-                            const char *stack, struct plan_reply *reply)
+/* This catches a volume that was renamed while the stack was removed, or together with its service.
+ */
+static void find_unmounted(const struct stack_comparison *c, const struct data_index *before)
 {
+    const struct plan_states *states = c->states;
+    const char *stack = c->stack;
+    struct plan_reply *reply = c->plan;
     cleanup_of(stack) struct stack row = {0};
     cleanup_buf struct buf fresh = BUF_INIT;
     struct volume *volumes;
@@ -241,7 +445,7 @@ void storage_plan_unmounted(const struct plan_states *states, const struct data_
     store_list(states->after, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
     for (size_t i = 0; i < n; i++) {
         const struct volume *old = &volumes[i];
-        if (!*data_index_locate_volume(before, old).node_name ||
+        if (!*data_index_locate_volume(before, old).node_name || is_as_deployed(c->facts, old) ||
             !volume_may_be_of_stack(states->after, old, stack) ||
             is_mounted(states->after, old->name))
             continue;
@@ -256,6 +460,18 @@ void storage_plan_unmounted(const struct plan_states *states, const struct data_
                    stack, detail);
     }
     record_free_list(&volume_type, volumes, n);
+}
+
+void storage_changes_find(const struct stack_comparison *c)
+{
+    struct data_index *before = data_index_read(c->states->before);
+    FOR_EACH_IN_STACK (old, &c->before) {
+        const struct service *new = stack_services_find(&c->after, old->name);
+        if (new)
+            compare_mounts(c, before, old, new);
+    }
+    find_unmounted(c, before);
+    data_index_free(before);
 }
 
 /* --- why tasks are replaced ------------------------------------------------------------------- */

@@ -8,31 +8,21 @@
 #ifndef WHERRY_NODE_PLAN_STORAGE_CHANGES_H
 #define WHERRY_NODE_PLAN_STORAGE_CHANGES_H
 
-#include "cluster/api/api.h"
-#include "store/store.h"
+#include "node/plan/stack_comparison.h"
 
-struct data_index;
+/* Add a "data" item and a finding for each path at which a service could write to a named volume, a
+ * host path or a project file, but finds other data after the deploy. If the stack mounts a new
+ * volume, do the same for each old volume that has data and is no longer mounted. */
+void storage_changes_find(const struct stack_comparison *c);
 
-/* The cluster's state, and a copy of it with the deploy applied. */
-struct plan_states {
-    struct store *before;
-    struct store *after;
-};
+/* Return the innermost mount of @spec that has the clean @path, or NULL. If there is one,
+ * *@ret_inside is the rest of @path below it. */
+const struct mount_spec *storage_mount_at(const struct spec *spec, const char *path,
+                                          const char **ret_inside);
 
-/* Append a "data" item and a finding to @reply for each mount point at which the service @old could
- * write persistent data, but its new version @new mounts different storage. This happens when a
- * volume or a directory is renamed in the Compose file. @before is an index of the storage records
- * in states->before. */
-void storage_plan_switches(const struct plan_states *states, const struct data_index *before,
-                           const struct service *old, const struct service *new,
-                           struct plan_reply *reply);
-
-/* If @stack mounts a new volume, append a "data" item and a finding to @reply for each of its old
- * volumes that has data and is no longer mounted, unless storage_plan_switches() has reported that
- * volume. This catches a volume that was renamed while the stack was removed, or that was renamed
- * together with its service or its mount point. */
-void storage_plan_unmounted(const struct plan_states *states, const struct data_index *before,
-                            const char *stack, struct plan_reply *reply);
+/* Return true if @mount gives its containers a place to write that has none of the project's
+ * files. @store has its volume. */
+bool storage_mount_is_blank(struct store *store, const struct mount_spec *mount);
 
 /* Append to @out the storage changes, if any, that cause the tasks of @old to be replaced. @renews
  * says whether the deploy renews anonymous volumes. */

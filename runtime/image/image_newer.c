@@ -30,6 +30,11 @@ static struct {
     char *lines; /* see struct question */
 } indexes[REMEMBERED];
 static size_t indexes_next;
+static struct {
+    char digest[IMAGE_DIGEST_SIZE];
+    char *lines; /* see struct question */
+} declared[REMEMBERED];
+static size_t declared_next;
 static pthread_mutex_t dates_lock = PTHREAD_MUTEX_INITIALIZER;
 
 void image_candidates_add(struct image_candidates *candidates, const char *current, const char *tag)
@@ -66,6 +71,7 @@ struct question {
     int64_t created_s;
     char digest[IMAGE_DIGEST_SIZE];
     struct buf *manifests; /* a line "ARCHITECTURE@DIGEST" for each */
+    struct buf *volumes;   /* a line for each */
 };
 
 static int on_line(void *arg, char **words, size_t n, enum image_answer *ret_answer,
@@ -82,6 +88,9 @@ static int on_line(void *arg, char **words, size_t n, enum image_answer *ret_ans
     else if (n == 2 && str_equal(words[0], "manifest") && q->manifests &&
              image_helper_decode(words[1]) && q->manifests->len < MANIFESTS_BYTES)
         buf_printf(q->manifests, "%s\n", words[1]);
+    else if (n == 2 && str_equal(words[0], "volume") && q->volumes &&
+             image_helper_decode(words[1]) && q->volumes->len < MANIFESTS_BYTES)
+        buf_printf(q->volumes, "%s\n", words[1]);
     else
         return err_set(err, ERR_INTERNAL, "unexpected response from wherry-image");
     return 0;
@@ -104,7 +113,7 @@ static int ask(struct runtime *rt, const char *mode, struct question *q, struct 
     cleanup_free char *folder = str_printf("%s/images/ingest/pull", rt->data_dir);
     cleanup_free char *name = image_ref_format(ref);
     struct registry_wish wish = {.registry = ref->registry, .mirrors = true};
-    q->until_ms = clock_boot_ms() + ASK_MS;
+    q->until_ms = q->volumes ? q->until_ms : clock_boot_ms() + ASK_MS;
     if (on_tick(q, err) < 0 || file_mkdirs(folder, 0700, err) < 0 ||
         registry_settings(rt, &wish, &fd, err) < 0)
         return err->code;
@@ -382,5 +391,49 @@ int image_newer_digest(struct runtime *rt, const struct image_ref *ref, const at
             err, ERR_INTERNAL,
             "cannot tell which image the tag points to: wherry-image returned no digest");
     str_fill(ret, IMAGE_DIGEST_SIZE, q.digest);
+    return 0;
+}
+
+static bool recall_volumes(const char *digest, struct buf *out)
+{
+    size_t i = 0;
+    pthread_mutex_lock(&dates_lock);
+    while (i < REMEMBERED && !str_equal(declared[i].digest, digest))
+        i++;
+    if (i < REMEMBERED)
+        buf_puts(out, declared[i].lines);
+    pthread_mutex_unlock(&dates_lock);
+    return i < REMEMBERED;
+}
+
+static void remember_volumes(const char *digest, const char *lines)
+{
+    pthread_mutex_lock(&dates_lock);
+    str_fill(declared[declared_next].digest, IMAGE_DIGEST_SIZE, digest);
+    free(declared[declared_next].lines);
+    declared[declared_next].lines = str_copy(lines);
+    declared_next = (declared_next + 1) % REMEMBERED;
+    pthread_mutex_unlock(&dates_lock);
+}
+
+int image_declared_volumes(struct runtime *rt, const struct image_ref *ref,
+                           const atomic_bool *cancel, int64_t until_ms, char ***ret_paths,
+                           size_t *ret_n, struct err *err)
+{
+    cleanup_buf struct buf lines = BUF_INIT;
+    struct question q = {.ref = ref, .cancel = cancel, .until_ms = until_ms, .volumes = &lines};
+    struct image_listing listed;
+    if (!*ref->digest || was_pushed(rt, ref, &listed))
+        return err_set(err, ERR_NOTFOUND, "it is not in a registry");
+    if (!recall_volumes(ref->digest, &lines)) {
+        if (ask(rt, "volumes", &q, err) < 0)
+            return err->code;
+        remember_volumes(ref->digest, str_or_empty(lines.data));
+    }
+    *ret_paths = NULL;
+    *ret_n = 0;
+    for (char *rest = lines.data, *line; (line = strsep(&rest, "\n"));)
+        if (*line)
+            ARRAY_ADD(*ret_paths, *ret_n) = str_copy(line);
     return 0;
 }

@@ -71,4 +71,10 @@ int image_newer_is_update(struct runtime *rt, const struct image_ref *ref, const
 int image_newer_digest(struct runtime *rt, const struct image_ref *ref, const atomic_bool *cancel,
                        char ret[IMAGE_DIGEST_SIZE], struct err *err);
 
+/* Ask the registry for the VOLUMEs of the image with the digest of @ref, without pulling it. The
+ * caller frees the *@ret_n paths and their array. Blocks until the boot time @until_ms at most. */
+int image_declared_volumes(struct runtime *rt, const struct image_ref *ref,
+                           const atomic_bool *cancel, int64_t until_ms, char ***ret_paths,
+                           size_t *ret_n, struct err *err);
+
 #endif

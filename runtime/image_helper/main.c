@@ -8,6 +8,7 @@
  *     wherry-image archs   FOLDER MAX-BYTES NAME     the architectures that it is for
  *     wherry-image manifests FOLDER MAX-BYTES NAME   the same, with the manifest of each
  *     wherry-image moved|tags FOLDER MAX-BYTES NAME  is there a newer one: newer_tags.h
+ *     wherry-image volumes FOLDER MAX-BYTES NAME     the VOLUMEs that it declares
  *     wherry-image check FOLDER MAX-BYTES REGISTRY   does it let us in
  *     wherry-image request - MAX-BYTES               for the daemon: http_or_mail_request.h
  *     wherry-image load FOLDER MAX-BYTES             the archive at descriptor 3 to FOLDER
@@ -162,6 +163,11 @@ static int run_moved(char **argv, int64_t max_bytes, struct err *err)
 static int run_created(char **argv, int64_t max_bytes, struct err *err)
 {
     return run_online(argv, max_bytes, true, newer_created, err);
+}
+
+static int run_volumes(char **argv, int64_t max_bytes, struct err *err)
+{
+    return run_online(argv, max_bytes, true, newer_volumes, err);
 }
 
 static int run_tags(char **argv, int64_t max_bytes, struct err *err)
@@ -379,6 +385,7 @@ static const struct mode {
     {"unfold", 5, run_tokens},       {"fold", 4, run_tokens},
     {"created", 5, run_created},     {"decompress", 4, run_decompress},
     {"manifests", 5, run_manifests}, {"tar-items", 4, run_items},
+    {"volumes", 5, run_volumes},
 };
 
 enum {

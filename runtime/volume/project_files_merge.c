@@ -6,6 +6,7 @@
 #include "base/os/user_namespace.h"
 #include "base/reason.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -83,6 +84,36 @@ bool files_has(int root_fd, const struct fileset_entry *entry)
                strcmp(target, entry->content) == 0;
     }
     return false;
+}
+
+/* Count the entries of the folder @path, but stop above @limit. Returns -1 if it cannot be read. */
+static int64_t count_children(int root, const char *path, int64_t limit)
+{
+    const int fd = open_beneath(root, path, O_RDONLY | O_DIRECTORY);
+    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    int64_t n = 0;
+    if (!dir) {
+        if (fd >= 0)
+            close(fd);
+        return -1;
+    }
+    for (const struct dirent *e; n <= limit && (e = readdir(dir));)
+        n += !str_equal(e->d_name, ".") && !str_equal(e->d_name, "..");
+    closedir(dir);
+    return n;
+}
+
+bool files_has_only(int root_fd, const struct fileset *set)
+{
+    int64_t left = (int64_t)set->n - 1; /* the first entry is the folder itself */
+    for (size_t i = 0; i < set->n && left >= 0; i++) {
+        const struct fileset_entry *e = &set->entries[i];
+        const int64_t n = e->kind == FILESET_FOLDER ? count_children(root_fd, e->path, left) : 0;
+        if (n < 0 || !files_has(root_fd, e))
+            return false;
+        left -= n;
+    }
+    return left == 0;
 }
 
 void files_mark(int root_fd, const struct fileset *set)

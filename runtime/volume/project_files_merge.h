@@ -47,4 +47,7 @@ void files_mark(int root_fd, const struct fileset *set);
 /* True when the folder @root_fd has @entry with the same content. */
 bool files_has(int root_fd, const struct fileset_entry *entry);
 
+/* True when the folder @root_fd has all of @set, which is not empty, and nothing else. */
+bool files_has_only(int root_fd, const struct fileset *set);
+
 #endif

@@ -139,6 +139,12 @@ const char *offsite_database_at(const struct spec *spec, const char *target, boo
     return db && !has_append_only_file(spec) ? db->name : "";
 }
 
+const char *offsite_database_of_image(const struct spec *spec)
+{
+    const struct database *db = find_by_spec(&(struct spec){.image = spec->image});
+    return db ? db->name : "";
+}
+
 /* --- split files ------------------------------------------------------------------------------ */
 
 /* Where the files at @inside of @mount are. Of slot volumes, only @storage is told from the rest.

@@ -26,6 +26,9 @@ enum data_rank offsite_data_rank(const struct spec *spec, const char *target);
  * @is_main if no other mount of @spec has a higher rank. The result is static. */
 const char *offsite_database_at(const struct spec *spec, const char *target, bool is_main);
 
+/* Return the kind of database whose image @spec has, as offsite_database_at() names it, or "". */
+const char *offsite_database_of_image(const struct spec *spec);
+
 /* Files that a container sees apart from the other files of their directory, because of a
  * single-file mount. SQLite writes its WAL beside the path that it opened, so the database and its
  * WAL end up in different places, and no single backup has both. */

@@ -225,7 +225,7 @@ static void load_env_file(struct reader *r, const struct env_entry *entry, struc
     int rc = text_file_read(path, COMPOSE_FILE_MAX, &text, &err);
     cleanup_free char *input =
         str_printf("%s%s", strchr(entry->path, '/') ? "" : "./", entry->path);
-    compose_note_input(r, input, rc == 0);
+    compose_note_input(r, input, rc == 0 && text.len > strspn(str_or_empty(text.data), " \t\r\n"));
     if (rc == ERR_NOTFOUND && !entry->required)
         return;
     if (rc < 0) {

@@ -8,6 +8,7 @@
 #include "node/api/deploy/container_trial.h"
 #include "node/api/deploy/docker_socket_access.h"
 #include "node/api/deploy/drop_namespace_sharing.h"
+#include "node/api/deploy/image_survey.h"
 #include "node/api/deploy/ipv6_port_warning.h"
 #include "node/api/deploy/join_named_network.h"
 #include "node/api/deploy/macvlan_default_network.h"
@@ -31,6 +32,7 @@
 #include "node/plan/pins.h"
 #include "node/plan/port_allocation.h"
 #include "node/plan/prune.h"
+#include "node/plan/setting_changes.h"
 #include "node/plan/speccheck.h"
 #include "node/plan/stable_list_order.h"
 #include "node/plan/stackplan.h"
@@ -309,6 +311,15 @@ static int resolve_contents(struct deploying *w, struct err *err)
     return rv < 0 ? rv : sites_check_deploy(c->daemon, &w->request, &w->adds, err);
 }
 
+static int note_empty_secrets(struct deploying *w, struct err *err)
+{
+    (void)err;
+    for (size_t i = 0; i < w->adds.n; i++)
+        setting_changes_note_secret(&w->adds.changes[i].content, &w->facts);
+    setting_changes_note_stored(store_of(w), &w->request, &w->facts);
+    return 0;
+}
+
 /* The leader refuses this too, but only after the configs and secrets were stored. */
 static int check_level(struct deploying *w, struct err *err)
 {
@@ -419,8 +430,17 @@ static int check_news(struct deploying *w, struct err *err)
 static void ask_for_disks(struct deploying *w)
 {
     if (is_full_plan(w) || copies_check_is_needed(store_of(w), &w->request) ||
+        storage_survey_is_needed(store_of(w), &w->request) ||
         (w->is_plan && store_count(store_of(w), TABLE_OFFSITE_TARGET) > 0))
         storage_survey_run(w->call->daemon, &w->request, &w->facts, resume, w);
+    else
+        resume(w);
+}
+
+static void ask_for_image_volumes(struct deploying *w)
+{
+    if (has_role(w, TOKEN_DEPLOYER))
+        image_survey_run(w->call->daemon, &w->request, &w->facts, resume, w);
     else
         resume(w);
 }
@@ -453,8 +473,10 @@ static void work_try(void *arg)
     if (check_copies(w, &w->err) < 0)
         return;
     struct change_stack_deploy change = deploying_change(w, w->state);
-    const struct plan_order order = {
-        .change = &change, .request = &w->request, .facts = is_full_plan(w) ? &w->facts : NULL};
+    const struct plan_order order = {.change = &change,
+                                     .request = &w->request,
+                                     .facts = is_full_plan(w) ? &w->facts : NULL,
+                                     .survey = &w->facts};
     int rv = stack_plan_request(w->state, &order, &w->plan, &w->err);
     if (rv == 0 && w->is_plan)
         backup_plan(w->state, &change, &w->facts, &w->plan);
@@ -521,10 +543,12 @@ static const struct deploy_check {
     {.begin = ask_for_ports, .reason = REASON_ACCESS_WARNING},
     {.begin = ask_for_images, .reason = REASON_IMAGE_WARNING},
     {.run = resolve_contents, .reason = REASON_SETTING_IGNORED},
+    {.run = note_empty_secrets},
     {.run = check_level},
     {.begin = ask_for_paths},
     {.run = check_news},
     {.begin = ask_for_disks},
+    {.begin = ask_for_image_volumes},
     {.begin = try_out, .reason = REASON_COPIES_WARNING},
     {.run = judge_findings},
 };

@@ -10,12 +10,15 @@
 #include "node/cluster/peers/forward.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
+#include "node/plan/stack_comparison.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "node/task/storage/watch_layers.h"
 #include "runtime/drbd/drbd.h"
 #include "runtime/image/image.h"
 #include "runtime/volume/layer_data.h"
+#include "runtime/volume/project_files_merge.h"
+#include "runtime/volume/project_files_sync.h"
 #include "runtime/volume/volume.h"
 #include "store/replication/replication.h"
 #include "store/task/task_layer.h"
@@ -27,9 +30,10 @@
 
 enum {
     WAIT_MS = 6000,
-    LAYERS_MS = 3000,     /* of that, for the layers of tasks */
-    NAMES_MAX = 256,      /* of images, and of volumes */
-    ENTRIES_MAX = 100000, /* files that are measured */
+    LAYERS_MS = 3000,               /* of that, for the layers of tasks */
+    NAMES_MAX = 256,                /* of images, and of volumes */
+    ENTRIES_MAX = 100000,           /* files that are measured */
+    COMPARED_BYTES_MAX = 256 << 20, /* of a directory that is compared with its deployed files */
 };
 
 /* --- this node -------------------------------------------------------------------------------- */
@@ -78,6 +82,23 @@ static void survey_volume(struct runtime *rt, const char *name, struct survey_re
         LIST_ADD(reply->volumes) = (struct surveyed_volume){str_copy(name), volume.size_bytes};
 }
 
+static void survey_directory(struct runtime *rt, const char *name, struct survey_reply *reply)
+{
+    cleanup_free char *path = volume_name_ok(name) ? volume_folder(rt, name) : NULL;
+    if (!path || volume_is_mounted(path))
+        return;
+    cleanup_free char *stamp = files_volume_stamp(rt, name);
+    cleanup_close int fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    cleanup_fileset struct fileset deployed = {0};
+    int64_t bytes = 0;
+    files_stamp_read(stamp, &deployed);
+    for (size_t i = 0; i < deployed.n; i++)
+        bytes += deployed.entries[i].size;
+    if (fd >= 0 && deployed.n <= ENTRIES_MAX && bytes <= COMPARED_BYTES_MAX &&
+        files_has_only(fd, &deployed))
+        LIST_ADD(reply->unchanged) = str_copy(name);
+}
+
 static bool has_reflinks(const char *dir)
 {
     cleanup_close int from = open(dir, O_RDWR | O_TMPFILE | O_CLOEXEC, 0600);
@@ -123,6 +144,8 @@ static void work_survey(void *arg)
         survey_image(d->runtime, str_or_empty(q->request.images[i]), &q->reply);
     for (size_t i = 0; i < q->request.volumes_n; i++)
         survey_volume(d->runtime, str_or_empty(q->request.volumes[i]), &q->reply);
+    for (size_t i = 0; i < q->request.directories_n; i++)
+        survey_directory(d->runtime, str_or_empty(q->request.directories[i]), &q->reply);
     survey_layers(d->runtime, &q->reply);
 }
 
@@ -146,7 +169,7 @@ void api_storage_survey(struct api_call *c, const void *request)
     const struct survey_request *r = request;
     if (!c->daemon->runtime)
         api_fail_with(c, ERR_UNSUPPORTED, "%s is a witness and has no volumes", c->daemon->name);
-    else if (r->images_n > NAMES_MAX || r->volumes_n > NAMES_MAX)
+    else if (r->images_n > NAMES_MAX || r->volumes_n > NAMES_MAX || r->directories_n > NAMES_MAX)
         api_fail_with(c, ERR_TOOBIG,
                       "cannot check this node's storage for the deploy: too many images or volumes "
                       "in one request (limit %d)",
@@ -222,6 +245,23 @@ static void add_name(char ***names, size_t *n, const char *name)
         ARRAY_ADD(*names, *n) = str_copy(name);
 }
 
+/* Append the volumes with project files that @service mounts, and that @deploy no longer has. */
+static void list_dropped_directories(struct store *store, const struct deploy_request *deploy,
+                                     const struct service *service, struct survey_request *request)
+{
+    for (size_t i = 0; i < service->spec.mounts_n; i++) {
+        const struct mount_spec *mount = &service->spec.mounts[i];
+        cleanup_of(volume) struct volume volume = {0};
+        bool stays = mount->kind != MOUNT_VOLUME;
+        for (size_t k = 0; k < deploy->own_volumes_n; k++)
+            stays |= str_equal(deploy->own_volumes[k].name, mount->source);
+        if (!stays && store_find(store, TABLE_VOLUME, str_or_empty(mount->source), &volume) == 0 &&
+            *str_or_empty(volume.files) && !*str_or_empty(volume.folder) &&
+            !volume_is_replicated(&volume))
+            add_name(&request->directories, &request->directories_n, volume.name);
+    }
+}
+
 static void list_names(struct store *store, const struct deploy_request *deploy,
                        struct survey_request *request)
 {
@@ -233,8 +273,10 @@ static void list_names(struct store *store, const struct deploy_request *deploy,
                  plan_facts_image_name(&deploy->services[i].spec));
     if (store_find(store, TABLE_STACK, str_or_empty(deploy->name), &stack) == 0)
         store_list(store, TABLE_SERVICE, BY_STACK_ID, stack.id, &kept, &n);
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
         add_name(&request->images, &request->images_n, plan_facts_image_name(&kept[i].spec));
+        list_dropped_directories(store, deploy, &kept[i], request);
+    }
     record_free_list(&service_type, kept, n);
     for (size_t i = 0; i < deploy->own_volumes_n; i++) {
         const char *name = str_or_empty(deploy->own_volumes[i].name);
@@ -243,6 +285,32 @@ static void list_names(struct store *store, const struct deploy_request *deploy,
             store_find(store, TABLE_VOLUME, name, &volume) == 0 && !volume_is_replicated(&volume))
             add_name(&request->volumes, &request->volumes_n, name);
     }
+}
+
+static bool has_same_mounts(const struct spec *a, const struct spec *b)
+{
+    bool same = a->mounts_n == b->mounts_n;
+    for (size_t i = 0; i < a->mounts_n && same; i++) {
+        struct mount_spec mount = a->mounts[i]; /* shallow */
+        mount.digest = b->mounts[i].digest;
+        same = record_equal(&mount_spec_type, &mount, &b->mounts[i]);
+    }
+    return same;
+}
+
+bool storage_survey_is_needed(struct store *store, const struct deploy_request *deploy)
+{
+    for (size_t i = 0; i < deploy->services_n; i++) {
+        const struct deploy_spec *new = &deploy->services[i];
+        cleanup_of(service) struct service old = {0};
+        /* A new service may be the new name of one that is removed. */
+        if (store_find_service(store, str_or_empty(deploy->name), str_or_empty(new->name), &old) < 0
+                ? deploy->prune && store_count(store, TABLE_SLOT_DATA) > 0
+                : !spec_has_same_image(&old.spec, &new->spec) ||
+                      !has_same_mounts(&old.spec, &new->spec))
+            return true;
+    }
+    return false;
 }
 
 void storage_survey_run(struct daemon *d, const struct deploy_request *deploy,
@@ -259,6 +327,7 @@ void storage_survey_run(struct daemon *d, const struct deploy_request *deploy,
         const struct node *node = &standings.nodes[i];
         struct survey_request own = request; /* shallow */
         own.layers_of = node->level >= TASK_LAYER_LEVEL ? deploy->name : NULL;
+        own.directories_n = own.layers_of ? request.directories_n : 0;
         if (!node->witness && node->status == NODE_UP && node->level >= REPLICATION_LEVEL)
             ask(d, asking, node->id, &own);
     }

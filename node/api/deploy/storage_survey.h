@@ -21,4 +21,8 @@ void storage_survey_run(struct daemon *d, const struct deploy_request *deploy,
 void storage_survey_layers(struct daemon *d, int64_t node_id, struct plan_facts *facts,
                            void (*cb)(void *arg), void *arg);
 
+/* Return true if it takes the nodes' answers to tell what @deploy does to the data of its services,
+ * because their images or their mounts change. */
+bool storage_survey_is_needed(struct store *store, const struct deploy_request *deploy);
+
 #endif

@@ -27,7 +27,7 @@ static void work(void *arg)
 {
     struct foreseeing *f = arg;
     if (f->stack)
-        dangers_compare(&(struct plan_states){f->before, f->copy}, f->stack, &f->reply);
+        dangers_compare(&(struct plan_states){f->before, f->copy}, NULL, f->stack, &f->reply);
     f->rests = f->stack || foresee_tasks(f->before, f->copy, NULL, &f->reply);
     f->reply.changes = f->reply.items_n > 0;
     layer_plan_drain(f->before, f->drained_id, false, &f->facts, &f->reply);

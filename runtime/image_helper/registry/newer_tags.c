@@ -132,7 +132,24 @@ static int choose_image(const struct buf *content, char digest[IMAGE_DIGEST_SIZE
                  : err_set(err, ERR_NOTFOUND, "the registry's index lists no image for this tag");
 }
 
-static int report_config(struct registry *registry, const struct buf *content, struct err *err)
+enum question {
+    QUESTION_DIGEST,
+    QUESTION_TAGS,
+    QUESTION_CREATED,
+    QUESTION_VOLUMES,
+};
+
+static void report_volumes(json_t *config)
+{
+    const char *path;
+    json_t *unused;
+    json_object_foreach (json_object_get(config, "Volumes"), path, unused)
+        if (*path)
+            report_path("volume", path);
+}
+
+static int report_config(struct registry *registry, const struct buf *content,
+                         enum question question, struct err *err)
 {
     enum {
         TIME_MAX = 64,
@@ -145,12 +162,15 @@ static int report_config(struct registry *registry, const struct buf *content, s
         image_json_load("image config", str_or_empty(config.data), config.len, &root, err) < 0)
         return err->code;
     const char *created = str_or_empty(json_string_value(json_object_get(root, "created")));
-    if (*created && strlen(created) <= TIME_MAX)
+    if (question == QUESTION_VOLUMES)
+        report_volumes(json_object_get(root, "config"));
+    else if (*created && strlen(created) <= TIME_MAX)
         report_path("created", created);
     return 0;
 }
 
-static int report_created(struct registry *registry, const char *image, struct err *err)
+static int report_by_digest(struct registry *registry, const char *image, enum question question,
+                            struct err *err)
 {
     char digest[IMAGE_DIGEST_SIZE], read[IMAGE_DIGEST_SIZE];
     str_fill(digest, sizeof(digest), image);
@@ -163,18 +183,12 @@ static int report_created(struct registry *registry, const char *image, struct e
         if (rv == ERR_UNSUPPORTED) /* schema 1, which nothing can run */
             return err_set(err, ERR_NOTFOUND, "the image has an obsolete format (schema 1)");
         if (rv == 0 && kind == IMAGE_DOCUMENT_MANIFEST)
-            return report_config(registry, &content, err);
+            return report_config(registry, &content, question, err);
         if (rv < 0 || (rv = choose_image(&content, digest, err)) < 0)
             return rv;
     }
     return err_set(err, ERR_UNSUPPORTED, "image indexes are nested too deeply");
 }
-
-enum question {
-    QUESTION_DIGEST,
-    QUESTION_TAGS,
-    QUESTION_CREATED,
-};
 
 static int ask(const struct settings *settings, const char *name, enum question question,
                struct err *err)
@@ -188,9 +202,9 @@ static int ask(const struct settings *settings, const char *name, enum question 
     struct registries *set = registry_set_new(settings, &ref, "pull");
     int rv = registry_new(set, &registry, err);
     if (rv == 0)
-        rv = question == QUESTION_TAGS      ? list(registry, err)
-             : question == QUESTION_CREATED ? report_created(registry, running, err)
-                                            : compare(registry, &ref, running, err);
+        rv = question == QUESTION_TAGS     ? list(registry, err)
+             : question == QUESTION_DIGEST ? compare(registry, &ref, running, err)
+                                           : report_by_digest(registry, running, question, err);
     registry_free(registry);
     registry_set_free(set);
     return rv;
@@ -215,4 +229,11 @@ int newer_created(const struct settings *settings, const char *name, int folder_
 {
     (void)folder_fd, (void)max_bytes;
     return ask(settings, name, QUESTION_CREATED, err);
+}
+
+int newer_volumes(const struct settings *settings, const char *name, int folder_fd,
+                  int64_t max_bytes, struct err *err)
+{
+    (void)folder_fd, (void)max_bytes;
+    return ask(settings, name, QUESTION_VOLUMES, err);
 }

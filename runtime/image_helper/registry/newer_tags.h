@@ -28,4 +28,8 @@ int newer_tags(const struct settings *settings, const char *name, int folder_fd,
 int newer_created(const struct settings *settings, const char *name, int folder_fd,
                   int64_t max_bytes, struct err *err);
 
+/* Report each VOLUME of the image NAME@DIGEST, as "volume PATH". */
+int newer_volumes(const struct settings *settings, const char *name, int folder_fd,
+                  int64_t max_bytes, struct err *err);
+
 #endif

@@ -71,6 +71,13 @@ w 1 network create later >/dev/null && hook 1 shop -H "X-Gitlab-Token: $secret" 
 test_case "a webhook tries it again" deployed shop private
 site private v3 shop.test && push private && w 1 git sync shop >/dev/null
 
+with_port() { site private v3 shop.test && sed -i "s|^    image: .*|&\n    ports: ['$1']|" "$work/private/compose.yaml" && push private; }
+with_port 127.0.0.1:8080:80 && w 1 git sync shop >/dev/null && with_port 8080:80
+test_case "a commit that opens a port is held" says "only on 127.0.0.1.*Wherry-Accept" w 1 git sync shop
+git -C "$work/private" commit -q --allow-empty -m "Open the port" -m "Wherry-Accept: dangerous" && git -C "$work/private" push -q origin HEAD
+test_case "a trailer accepts it" w 1 git sync shop
+site private v3 shop.test && push private && w 1 git sync shop >/dev/null
+
 git -C "$work/private" switch -qc Feature/Cart && site private cart shop.test && push private
 test_case "previews are switched on" w 1 git set shop --previews '*' --preview-domain preview.test
 test_case "the branch has its own address" serves feature-cart.preview.test cart

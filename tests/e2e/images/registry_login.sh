@@ -39,11 +39,11 @@ put_blob() { # put_blob FILE
     ask -X PUT -H 'Content-Type: application/octet-stream' --data-binary "@$1" \
         "$location&digest=sha256:$(sha256sum "$1" | cut -d' ' -f1)"
 }
-push() { # push TAG BITS: busybox, with BITS in the environment of its containers; prints the digest
+push() { # push TAG BITS [JQ-FILTER]: busybox, with BITS in the environment of its containers; prints the digest
     local push=$dir/push manifest layer
     rm -rf "$push" && mkdir -p "$push" && tar -C "$push" -xf "$images/busybox.tar" || return
     manifest=$push/blobs/$(jq -r '.manifests[0].digest' "$push/index.json" | tr : /)
-    jq -c ".config.Env += [\"BITS=$2\"]" "$push/blobs/$(jq -r .config.digest "$manifest" | tr : /)" >"$push/config"
+    jq -c ".config.Env += [\"BITS=$2\"] | ${3:-.}" "$push/blobs/$(jq -r .config.digest "$manifest" | tr : /)" >"$push/config"
     jq -c --arg d "sha256:$(sha256sum "$push/config" | cut -d' ' -f1)" --argjson n "$(stat -c %s "$push/config")" \
         '.config.digest = $d | .config.size = $n' "$manifest" >"$push/manifest"
     for layer in $(jq -r '.layers[].digest' "$manifest" | tr : /); do put_blob "$push/blobs/$layer" || return; done
@@ -121,6 +121,13 @@ registry_up
 test_case "a plan with --pull shows the other bits" grep -q "app:1 is now ${two:0:19}" <(w 2 plan --pull -f "$(app 1 3)")
 test_case "a deploy with --pull takes them" w 2 deploy --pull -f "$(app 1 3)"
 test_case "on all replicas" bits_are "2 2 2"
+
+# --- the VOLUMEs of an image that no node has ---
+notes() { compose notes <<<"services: {db: {image: '$registry/team/app:$1', command: sleep 100000, stop_signal: SIGKILL}}"; }
+push bare 4 >/dev/null && push volume 5 '.config.Volumes = {"/my data": {}}' >/dev/null
+w 1 deploy -f "$(notes bare)" >/dev/null && w 1 exec notes.db sh -c 'mkdir "/my data" && echo note >"/my data/notes.db"'
+test_case "a VOLUME over written files is dangerous" says "gets an empty volume" w 2 deploy --strict -f "$(notes volume)"
+w 1 rm notes >/dev/null
 
 # --- another key, a lock ---
 test_case "the cluster key is changed" w 2 key rotate

@@ -110,6 +110,42 @@ STAGED_RUN(dangers_two_writers_in_one_file_are_asked_for)
     succeeds(N1, DEPLOY " --strict --service tool");
 }
 
+STAGED_RUN(dangers_a_partial_deploy_cannot_take_a_volume_from_another_service)
+{
+    static const char file[] =
+        "services: {a: {image: a, environment: {SERVICE: db}, volumes: [%s]},"
+        " b: {image: b, volumes: [%s]}}\nvolumes: {data: {}, other: {}}\n";
+    begin_by_hand(str_printf(file, "'data:/data'", ""));
+    compose("app", file, "'other:/data'", "'data:/data'");
+    static const char *const options[] = {"", " --yes --prune", " --strict"};
+    for (size_t i = 0; i < ARRAY_SIZE(options); i++)
+        expect(lines(exits(2, N1, DEPLOY " --service b%s", options[i]),
+                     "app.b would write to volume app_data while app.a .* deploy both"));
+    expect(serving("db") == 1);
+    succeeds(N1, DEPLOY " --service a");
+    succeeds(N1, DEPLOY " --service b --strict");
+}
+
+STAGED_RUN(dangers_git_removes_a_writer_whose_profile_is_off_once_that_is_accepted)
+{
+    begin_from_git(DATABASE("db", "data", ""), " --prune");
+    programs_on_change = has_one_writer;
+    push(DATABASE("pg", "data", "}, db: {image: db, profiles: [old], volumes: ['data:/data']"));
+    expect_held("would write to volume app_data");
+    succeeds(N1, "git sync --force app");
+    expect(serving("db") == 1 && lines(succeeds(N1, "ls"), "^app.db ") == 0);
+}
+
+STAGED_RUN(dangers_a_database_that_starts_first_has_two_writers)
+{
+    static const char file[] =
+        "services: {db: {image: mysql, volumes: ['data:/var/lib/mysql']%s}}\n"
+        "volumes: {data: {}}\n";
+    begin_by_hand(str_printf(file, ""));
+    compose("app", file, ", deploy: {update_config: {order: start-first}}");
+    expect(lines(exits(DANGEROUS, N1, DEPLOY " --strict"), "up to 2 mysql servers"));
+}
+
 STAGED_RUN(dangers_git_holds_a_renamed_service_and_then_replaces_the_old_one)
 {
     begin_from_git(DATABASE("db", "data", ", ports: ['5432:5432']"), "");
@@ -173,6 +209,45 @@ STAGED_RUN(dangers_accepting_a_held_commit_does_not_accept_a_newer_one)
     expect(lines(succeeds(N1, "git ls"), "^  .*gets volume app_third instead"));
 }
 
+STAGED_RUN(dangers_a_commit_can_say_that_it_is_meant)
+{
+    begin_from_git(DATABASE("db", "data", ", command: ['${PW}']"), " -e PW=secret");
+    push(DATABASE("db", "other",
+                  ", command: ['${PW}']") "--- MESSAGE\nWherry-Accept: dangerously\n");
+    expect_held("instead of volume app_data");
+    push(DATABASE("db", "other", ", command: ['${PW}']") "--- MESSAGE\nwherry-accept: dangerous\n");
+    succeeds(N1, "git sync app");
+    expect(lines(succeeds(N1, "git ls"), "^  .*gets volume app_other instead"));
+    expect(lines(exits(1, N1, "git set app -e OTHER=1"), "PW is empty or missing"));
+}
+
+STAGED_RUN(dangers_a_new_mount_hides_a_part_of_a_volume)
+{
+    static const char file[] = "services: {web: {image: 'web:1" WITH_VOLUME "', volumes: "
+                               "['data:/data', %s]}}\nvolumes: {data: {}, other: {}}\n";
+    begin_by_hand(str_printf(file, ""));
+    compose("app", file, "'other:/data/up'");
+    expect(lines(exits(DANGEROUS, N1, DEPLOY " --strict"), "instead of volume app_data/up;"));
+    compose("app", file, "'other:/cache/up'");
+    expect(lines(exits(DANGEROUS, N1, DEPLOY " --strict"), "mount at /cache/up does not get"));
+    compose("app", file, "'other:/data/up:ro'");
+    succeeds(N1, DEPLOY " --strict");
+}
+
+STAGED_RUN(dangers_an_anonymous_volume_is_left_behind_only_once)
+{
+    begin_by_hand("services: {db: {image: db, volumes: [/data]}}");
+    compose("app", "services: {base: {image: db, volumes: [/data]}}");
+    expect(
+        lines(exits(DANGEROUS, N1, DEPLOY " --strict --prune"), "does not get the data of app.db"));
+    compose("app", "services: {db: {image: db}}");
+    exits(DANGEROUS, N1, DEPLOY " --strict");
+    const char *output = succeeds(N1, DEPLOY);
+    expect(lines(output, "no longer has a volume at /data; .* _app.db.1.data-") == 1);
+    expect(strstr(output, "no longer has") < strstr(output, " running"));
+    expect(lines(succeeds(N1, DEPLOY " --strict"), "no longer has a volume at /data") == 1);
+}
+
 STAGED_RUN(dangers_a_renamed_directory_makes_no_second_stack)
 {
     begin_by_hand(DATABASE("db", "data", ""));
@@ -196,6 +271,17 @@ STAGED_RUN(dangers_git_holds_a_takeover_without_the_ignored_variables)
     expect_held("PW is empty or missing");
     succeeds(N1, "git set app -e PW=secret");
     expect(lines(exits(1, N1, "git set app -e OPTIONAL=me"), "PW is empty or missing"));
+}
+
+STAGED_RUN(dangers_a_plan_and_the_history_name_variables_without_their_values)
+{
+    begin_by_hand("services: {web: {image: web, environment: {A: kept, B: early, C: gone}}}");
+    compose("app", "services: {web: {image: web, environment: {A: kept, B: late, D: added}}}");
+    const char *plan = succeeds(N1, "plan -f app/compose.yaml");
+    expect(lines(plan, "^update .* environment .B, D, C.$") &&
+           !lines(plan, "early|late|gone|added"));
+    succeeds(N1, DEPLOY " --strict");
+    expect(lines(succeeds(N1, "history app.web"), "environment .B, D, C."));
 }
 
 STAGED_RUN(dangers_a_variable_that_never_had_a_value_holds_nothing)
@@ -260,4 +346,19 @@ STAGED_RUN(dangers_a_new_port_bypasses_the_protection_of_a_site)
     exits(DANGEROUS, N1, DEPLOY " --strict");
     succeeds(N1, DEPLOY);
     expect(lines(succeeds(N1, DEPLOY " --strict"), "port 8080 of app.web is open to everybody"));
+}
+
+STAGED_RUN(dangers_a_change_of_a_network_is_in_the_plan)
+{
+    static const char file[] = "services: {web: {image: web, ports: ['8080:80'], networks: [%s]}}\n"
+                               "networks: {back: {internal: %s}, front: {}}\n";
+    begin_by_hand(str_printf(file, "back", "false"));
+    compose("app", file, "back", "true");
+    const char *plan = exits(2, N1, "plan --exit-code -f app/compose.yaml");
+    expect(lines(plan, "^update +app_back .*network: internal$"));
+    expect(lines(plan, "only internal networks, but its port 8080 is open"));
+    expect(!lines(succeeds(N1, DEPLOY " --strict"), "Nothing to do"));
+    succeeds(N1, "plan --exit-code -f app/compose.yaml");
+    compose("app", file, "back, front", "true");
+    expect(lines(exits(DANGEROUS, N1, DEPLOY " --strict"), "was cut off from outside networks"));
 }

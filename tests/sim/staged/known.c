@@ -46,15 +46,6 @@ STAGED_RUN(known_a_rollback_gives_a_volume_a_second_writer)
     expect(next_running("a", NULL)->does.release == 1 && serving("b") == 1);
 }
 
-STAGED_RUN(known_a_partial_deploy_gives_a_volume_a_second_writer)
-{
-    form_cluster_of(1);
-    deploy_pair(1, MOUNT, NULL);
-    write_pair(2, "", MOUNT);
-    succeeds(N1, "deploy --strict --service b -f app/compose.yaml");
-    expect(next_running("a", NULL)->does.release == 1 && serving("b") == 1);
-}
-
 STAGED_RUN(known_a_rollback_skips_the_release_of_a_late_rollback)
 {
     form_cluster_of(3);

@@ -61,7 +61,7 @@ STAGED_RUN(a_worker_does_not_become_a_one_shot_through_a_broken_release)
     succeeds(N1, DEPLOY);
     pass_time(CALM_MS);
     write_setup(100, "");
-    expect(lines(exits(1, N1, DEPLOY), "^update +app.setup +environment$"));
+    expect(lines(exits(1, N1, DEPLOY), "^update +app.setup +environment .[A-Z_, ]+.$"));
 }
 
 STAGED_RUN(a_one_shot_that_has_completed_is_not_repeated_by_a_rollback)

@@ -2,11 +2,13 @@
 /*
  * In place of git and its sandbox. A repository is a directory on the file server, with the file
  * HEAD, perhaps BRANCHES with more lines of the listing, and a file for each commit. That has the
- * Compose file, and then any others, each after a line "--- NAME". The child that deploys is real.
+ * Compose file, and then any others, each after a line "--- NAME". The name MESSAGE
+ * stands for the commit's message. The child that deploys is real.
  */
 #include "world.h"
 
 #include "base/fs/file.h"
+#include "cli/git/commit_trailer.h"
 #include "cli/git/git_fetch.h"
 #include "cli/git/git_sandbox.h"
 
@@ -38,13 +40,16 @@ void git_fetch_refs(const struct git_order *order, struct git_answer *answer)
 void git_fetch_commit(const struct git_order *order, struct git_answer *answer)
 {
     cleanup_buf struct buf text = BUF_INIT;
-    (void)answer;
     read_repository(order, order->stack.commit, &text);
+    answer->is_accepted =
+        commit_trailer_accepts(strstr(str_or_empty(text.data), "--- MESSAGE") ?: "");
     const char *name = "compose.yaml";
     for (char *rest = text.data; rest;) {
         cleanup_free char *path = str_printf(GIT_CHECKOUT "/%s", name);
         char *next = strstr(rest, "\n--- ");
         const size_t len = next ? (size_t)(next + 1 - rest) : strlen(rest);
+        cleanup_free char *directory = str_printf("%.*s", (int)(strrchr(path, '/') - path), path);
+        check(file_mkdirs(directory, 0755, NULL) == 0);
         check(file_write_fast(path, rest, len, 0644, NULL) == 0);
         rest = next ? next + strlen("\n--- ") : NULL;
         name = strsep(&rest, "\n");

@@ -43,7 +43,10 @@ static int digest_for(const char *ref, char out[DIGEST_TEXT], struct err *err)
     digest_of(name, strlen(name), hash);
     hash[0] ^= str_ends(name, ":latest") ? world->latest_pushes : 0;
     /* A task may name its image by the digest alone. */
-    hash[DIGEST_BYTES - 1] = str_ends(name, WITH_VOLUME) ? 0xff : MIN(hash[DIGEST_BYTES - 1], 0xfe);
+    hash[DIGEST_BYTES - 1] = str_ends(name, WITH_VOLUME) ? 0xff
+                             : str_ends(name, WITH_OTHER_VOLUME)
+                                 ? 0xfe
+                                 : MIN(hash[DIGEST_BYTES - 1], 0xfd);
     str_fill(out, DIGEST_TEXT, "sha256:");
     hex_encode(hash, sizeof(hash), out + strlen(out));
     return 0;
@@ -52,6 +55,12 @@ static int digest_for(const char *ref, char out[DIGEST_TEXT], struct err *err)
 static char *path_of(const struct runtime *rt, const char *digest)
 {
     return str_printf("%s/images/%s", rt->data_dir, digest);
+}
+
+static char **volumes_of(const char *digest)
+{
+    const char *path = str_ends(digest, "ff") ? "/cache" : str_ends(digest, "fe") ? "/data" : NULL;
+    return path ? mem_copy((char *[]){str_copy(path), NULL}, 2 * sizeof(char *)) : NULL;
 }
 
 int image_find(struct runtime *rt, const char *ref, struct image *ret_image, struct err *err)
@@ -63,8 +72,7 @@ int image_find(struct runtime *rt, const char *ref, struct image *ret_image, str
     if (!file_exists(path))
         return err_set(err, ERR_NOTFOUND, "no such image: %.100s", ref);
     *ret_image = (struct image){.name = str_copy(ref), .digest = str_copy(digest)};
-    if (str_ends(digest, "ff"))
-        ret_image->volumes = mem_copy((char *[]){str_copy("/cache"), NULL}, 2 * sizeof(char *));
+    ret_image->volumes = volumes_of(digest);
     return 0;
 }
 
@@ -178,6 +186,19 @@ int image_newer_digest(struct runtime *rt, const struct image_ref *ref, const at
 {
     (void)cancel;
     return image_resolve(rt, ref->digest, ret, err);
+}
+
+int image_declared_volumes(struct runtime *rt, const struct image_ref *ref,
+                           const atomic_bool *cancel, int64_t until_ms, char ***ret_paths,
+                           size_t *ret_n, struct err *err)
+{
+    char digest[DIGEST_TEXT];
+    (void)cancel, (void)until_ms;
+    if (image_resolve(rt, ref->digest, digest, err) < 0)
+        return err->code;
+    *ret_paths = volumes_of(digest);
+    *ret_n = *ret_paths != NULL;
+    return 0;
 }
 
 int image_architectures(struct runtime *rt, const char *ref, const char *digest,

@@ -13,7 +13,6 @@ static const struct known_violation {
 } known_violations[] = {
     {"rollback-stops-halfway", "The rollback of a stack is one change for each service"},
     {"two-writers-after-rollback", "A rollback can give a service a volume"},
-    {"two-writers-after-partial-deploy", "`deploy --service` can give a service storage"},
     {"rollback-skips-late-rollback", "If a rollback cannot start its tasks at first"},
     {"hides-loss-of-first-task", "If a node is lost just when a replica starts"},
     {0},

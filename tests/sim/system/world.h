@@ -38,11 +38,12 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#define NEVER       INT64_MAX
-#define DATA_DIR    "/var/lib/wherry"
-#define RUN_DIR     "/run/wherry"
-#define WITH_VOLUME "-volume"              /* ends the tag of an image that has a VOLUME */
-#define EPOCH_MS    INT64_C(3800000000000) /* the time of day at which a run begins */
+#define NEVER             INT64_MAX
+#define DATA_DIR          "/var/lib/wherry"
+#define RUN_DIR           "/run/wherry"
+#define WITH_VOLUME       "-volume"              /* ends the tag of an image that has a VOLUME */
+#define WITH_OTHER_VOLUME "-moved"               /* likewise, but at /data instead of /cache */
+#define EPOCH_MS          INT64_C(3800000000000) /* the time of day at which a run begins */
 
 enum {
     MACHINES = 5,

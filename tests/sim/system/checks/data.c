@@ -52,9 +52,6 @@ static struct followed_data {
     bool has_failed_over;     /* and nobody has dealt with that yet */
 } entries[STACKS * SERVICES * SLOTS];
 
-/* Whether a deploy of single services may have left storage with its former service. */
-static bool is_partly_deployed[STACKS];
-
 /* Whether a person has rolled back, or git has deployed, which rolls back by itself. */
 static bool may_have_gone_back[STACKS];
 
@@ -291,10 +288,6 @@ static void judge_writers(const struct followed_data *d, const struct box *b)
         return;
     if (other && !str_equal(other->does.service, b->does.service) && d->may_have_two_owners)
         violation("two-writers-after-rollback", "%shas two writers at once", d->name);
-    else if (other && is_partly_deployed[d->object.stack] &&
-             (!str_equal(other->does.service, b->does.service) ||
-              other->does.is_renamed != b->does.is_renamed))
-        violation("two-writers-after-partial-deploy", "%shas two writers at once", d->name);
     else
         report(is_near ? "two-writers-one-node" : "two-writers", d, "has two writers at once");
 }
@@ -375,7 +368,6 @@ static void on_data_step(const struct step *step)
 {
     const struct action *action = step->action;
     const bool renews = action->effects & GIVES_UP && action->effects & DEPLOYS;
-    is_partly_deployed[step->about.stack] |= step->file.is_partial;
     may_have_gone_back[step->about.stack] |= action->effects & ROLLS_BACK || step->file.is_pushed;
     FOR_EACH_SERVICE (stack, role)
         for (int slot = 0; slot <= REPLICAS_MAX; slot++) {
@@ -400,9 +392,6 @@ static void on_data_step(const struct step *step)
 static void on_data_command(const struct user_command *c, enum result result)
 {
     const struct action *action = c->step->action;
-    if (action->group == DEPLOYING && action->effects & DEPLOYS && result == SUCCEEDED &&
-        !commands_are_running())
-        is_partly_deployed[c->step->about.stack] = false;
     for (struct followed_data *d = NULL; (d = next_entry(d));)
         if (action->effects & SAVES && result == SUCCEEDED && c->step->waits &&
             is_concerned(c->step, d->object) && next_user(d, NULL))

@@ -696,10 +696,12 @@ static void the_plan_says_when_a_mount_gets_other_storage(void **state)
         {AT(MOUNT_BIND, DL, "/db"), AT(MOUNT_BIND, DL "/", "/db"), NULL},
         {AT(MOUNT_BIND, DL, "/db/dl"), AT(MOUNT_BIND, "/srv", "/db"), NULL},
         {AT(MOUNT_BIND, DL, "/db", .read_only = true), AT(MOUNT_BIND, MEDIA, "/db"), NULL},
-        {AT(MOUNT_VOLUME, "app_a", "/db"), AT(MOUNT_VOLUME, "app_a", "/other"), NULL},
+        {AT(MOUNT_VOLUME, "app_a", "/db"), AT(MOUNT_VOLUME, "app_a", "/other"),
+         "/db gets no volume instead of volume app_a;"},
         {AT(MOUNT_VOLUME, "app_a", "/db"), AT(MOUNT_BIND, MEDIA, "/other"),
          "/db gets no volume instead of volume app_a;"},
-        {AT(MOUNT_BIND, DL, "/db"), AT(MOUNT_BIND, MEDIA, "/other"), NULL},
+        {AT(MOUNT_BIND, DL, "/db"), AT(MOUNT_BIND, MEDIA, "/other"),
+         "/db gets no volume instead of " DL},
         {AT(MOUNT_VOLUME, "app_cache", "/db"), AT(MOUNT_VOLUME, "app_b", "/db"), NULL},
     };
     put(DL, "DDD");
