@@ -713,6 +713,9 @@ static void plan_services(struct netplan *plan)
             plan->services[kept++] = plan->services[i];
     }
     plan->services_n = kept;
+    for (size_t i = 0; i < kept; i++)
+        for (size_t k = 0; k < plan->services[i]->splits_n; k++)
+            LIST_ADD(plan->splits) = &plan->services[i]->splits[k];
 }
 
 const struct network_service *netplan_find_service(const struct netplan *plan,
@@ -794,6 +797,7 @@ void netplan_release(struct netplan *plan)
     free(plan->peers);
     free(plan->publishes);
     free(plan->services);
+    free(plan->splits);
     free(plan->ranges);
     free(plan->gateways);
     *plan = (struct netplan){0};

@@ -120,6 +120,8 @@ struct netplan {
     bool bound; /* some of them are on one address */
     const struct network_service **services;
     size_t services_n;
+    const struct network_publish **splits; /* of all services */
+    size_t splits_n;
     struct err problem; /* the first row left out; code 0: none */
 };
 

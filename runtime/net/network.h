@@ -143,6 +143,10 @@ struct network_service {
     size_t backends_n;
     const struct network_service_port *ports; /* each once; other ports are not translated */
     size_t ports_n;
+    /* Ports that have backends and targets of their own, as during a rollout that changes a target.
+     * They have the service's address, and come before @ports. */
+    const struct network_publish *splits;
+    size_t splits_n;
 };
 
 /* Containers here see the connections of the container at @task come from the address @service. */

@@ -72,8 +72,8 @@ static void make(struct network_state *state, unsigned seed, unsigned n)
             port_backends[i][k].port = (uint16_t)(1 + rand_r(&own) % 9);
         }
         if (rand_r(&own) % 4)
-            services[state->services_n++] =
-                (struct network_service){number(pool + 1 + i), backends[i], count, NULL, 0};
+            services[state->services_n++] = (struct network_service){
+                number(pool + 1 + i), backends[i], count, NULL, 0, NULL, 0};
         if (rand_r(&own) % 3 == 0)
             publishes[state->publishes_n++] = (struct network_publish){
                 i % 2 ? IPPROTO_UDP : IPPROTO_TCP, .port = (uint16_t)(20000 + i), false,

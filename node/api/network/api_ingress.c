@@ -32,7 +32,7 @@ static char *port_problem_of(struct daemon *d, const struct route_share *share)
     for (size_t i = 0; i < share->tasks_n; i++) {
         cleanup_of(task) struct task task = {0};
         if (store_get(d->store, TABLE_TASK, share->tasks[i].id, &task) < 0 ||
-            task.problem.port == 0 || task.problem.port != share->spec->port)
+            task.problem.port == 0 || task.problem.port != share->tasks[i].port)
             return NULL;
         free(message);
         message = steal(&task.problem.message);

@@ -157,12 +157,14 @@ static void add_item(const struct lookup *l, const struct name_item *item)
 /* Add @item, for SRV once for each port. Replicas also use SRV only to list each other, so a
  * service without ports answers with port 0. */
 static void add_with_ports(const struct lookup *l, const struct extra_name *entry,
-                           struct name_item item, bool of_task)
+                           struct name_item item, const struct named_task *of_task)
 {
     const struct service_extras *extras = &l->names->services[entry->service].extras;
     const bool has_own = entry->name->ports_n > 0;
     const struct service_port *ports = has_own ? entry->name->ports : extras->ports;
-    const size_t ports_n = has_own ? entry->name->ports_n : extras->ports_n;
+    size_t ports_n = has_own ? entry->name->ports_n : extras->ports_n;
+    if (of_task && of_task->earlier)
+        ports = task_specs_service_ports(of_task->earlier, entry->name, &ports_n);
     if (l->question != EXTRA_PORTS || (ports_n == 0 && !l->port)) {
         add_item(l, &item);
         return;
@@ -196,7 +198,7 @@ static void add_task(const struct lookup *l, const struct extra_name *entry,
     else
         snprintf(item.target, sizeof(item.target), "%s.node", node->name);
     str_fill(item.node, sizeof(item.node), node->name);
-    add_with_ports(l, entry, item, true);
+    add_with_ports(l, entry, item, t);
 }
 
 /* Tasks of silent nodes are an answer only if there is no other. A replica always finds itself. */
@@ -254,7 +256,7 @@ static void add_entry(const struct lookup *l, const struct extra_name *entry)
     }
     struct name_item item = {.address = a->address, .address6 = a->address6};
     str_fill(item.target, sizeof(item.target), entry->name->name);
-    add_with_ports(l, entry, item, false);
+    add_with_ports(l, entry, item, NULL);
 }
 
 /* Of services that share the name, those without a healthy task count only if all are so. */
@@ -299,7 +301,7 @@ static bool answer_address(const struct lookup *l)
     for (const struct extra_name *e = l->first; pod && e < l->end; e++)
         if (counts(l, e) && e->service == pod->service) {
             str_fill(item.target, sizeof(item.target), l->host);
-            add_with_ports(l, e, item, true);
+            add_with_ports(l, e, item, pod);
             return true;
         }
     return false;

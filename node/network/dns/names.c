@@ -281,8 +281,9 @@ static void add_ports(const struct names *names, const struct named_service *s,
                       const struct named_task *t, const struct question *q,
                       const struct named_address *a, struct name_answer *ret)
 {
-    for (size_t i = 0; i < s->ports_n && !q->port; i++)
-        add_task(names, t, a, s->ports[i].target, ret);
+    const struct port_spec *ports = t->earlier ? t->earlier->ports : s->ports;
+    for (size_t i = 0; i < (t->earlier ? t->earlier->ports_n : s->ports_n) && !q->port; i++)
+        add_task(names, t, a, ports[i].target, ret);
     if (q->port)
         add_task(names, t, a, q->port, ret);
 }

@@ -88,6 +88,7 @@ static void forget(struct names *names)
     free(names->nodes);
     free(names->networks);
     own_site_release(&names->site);
+    task_specs_release(&names->specs);
     *names = (struct names){
         .store = names->store, .reaches = names->reaches, .arg = names->arg, .self = names->self};
 }
@@ -287,6 +288,7 @@ static void read_services(struct names *names)
             (spec_is_standalone(&rows[i].spec) || !has_last_tasks(names, &rows[i], &is_leaving)))
             continue;
         *s = (struct named_service){.id = rows[i].id,
+                                    .revision = rows[i].revision,
                                     .is_leaving = is_leaving,
                                     .stack = str_copy(rows[i].stack),
                                     .name = str_copy(rows[i].name),
@@ -353,6 +355,8 @@ static void rank_tasks(struct names *names, const struct named_service *s, const
     for (size_t i = s->first_task; i < end; i++) {
         struct named_task *t = &names->tasks[i];
         t->placed = is_placed(names, s, &rows[i], rows + end);
+        if (t->placed)
+            t->earlier = task_specs_earlier(&names->specs, names->store, s->revision, &rows[i]);
         t->runs = t->placed && task_takes_requests(&rows[i]);
         t->rank = t->runs ? task_traffic_rank(&rows[i], s->requires_readiness) : TRAFFIC_NEVER;
         best = t->rank < best ? t->rank : best;

@@ -8,6 +8,7 @@
 #include "node/network/dns/extra_names.h"
 #include "node/network/dns/names.h"
 #include "node/task/network/same_site_nodes.h"
+#include "node/task/network/task_specs.h"
 #include "store/task/task_serving.h"
 
 struct named_address {
@@ -23,7 +24,7 @@ struct named_own_address {
 };
 
 struct named_service {
-    int64_t id;
+    int64_t id, revision;
     /* It is removed and its tasks are stopping, so another service may have its name as an alias.
      */
     bool is_leaving;
@@ -58,6 +59,7 @@ struct named_task {
     bool serves;    /* it gets the traffic of its service */
     size_t service; /* SIZE_MAX: its service is gone */
     char *stack;
+    const struct spec *earlier;      /* its spec, unless that is its service's newest */
     char *hostname;                  /* if that is made from a template; else NULL */
     struct named_address *addresses; /* in the order of its networks */
     size_t addresses_n;
@@ -99,6 +101,7 @@ struct names {
     int64_t self;
     bool fresh;
     struct own_site site;
+    struct task_specs specs;
     struct named_service *services; /* by name, then stack */
     size_t services_n;
     struct named_task *tasks; /* by service, then id */

@@ -261,8 +261,8 @@ static void describe_server(const struct route_share *share, const struct route_
     char mark[HAPROXY_MARK];
     /* Servers that are added at run time have no defaults for idle connections. */
     snprintf(server->line, sizeof(server->line), "%s:%d pool-max-conn -1 pool-purge-delay 5s%s%s",
-             task->address, (int)share->spec->port, protocols[share->spec->protocol],
-             share->spec->proxy_protocol ? " send-proxy-v2" : "");
+             task->address, (int)task->port, protocols[task->protocol],
+             task->proxy_protocol ? " send-proxy-v2" : "");
     cleanup_free char *identity = str_printf("%" PRId64 " %s", task->id, server->line);
     haproxy_mark(identity, strlen(identity), mark);
     snprintf(server->name, sizeof(server->name),

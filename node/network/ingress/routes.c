@@ -13,6 +13,7 @@
 #include "node/task/gates/restore_gate.h"
 #include "node/task/network/netsync.h"
 #include "node/task/network/same_site_nodes.h"
+#include "node/task/network/task_specs.h"
 #include "runtime/net/netname.h"
 #include "store/network/forward_auth.h"
 #include "store/network/route.h"
@@ -226,54 +227,116 @@ static void add_task(struct daemon *d, const struct task *task, struct route_sha
     share->tasks_n++;
 }
 
-static struct route_share share_of(struct daemon *d, const struct own_site *site,
-                                   const struct service *service)
+/* The tasks of a service that can take requests, whatever the route. */
+struct candidates {
+    struct route_share all;
+    const struct spec **earlier; /* in step with all.tasks; NULL: it has the newest revision */
+    struct task_specs specs;
+};
+
+static void candidates_init(struct candidates *c, struct daemon *d, const struct own_site *site,
+                            const struct service *service)
 {
     struct task *tasks;
     size_t n;
     store_list(d->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
-    struct route_share all = {.service = service, .tasks = mem_alloc(n, sizeof(*all.tasks))};
+    *c = (struct candidates){
+        .all = {.service = service, .tasks = mem_alloc(n, sizeof(*c->all.tasks))},
+        .earlier = mem_alloc(n, sizeof(struct spec *))};
+    struct route_share *all = &c->all;
     const bool requires_readiness = spec_requires_readiness(&service->spec);
-    for (enum traffic_rank rank = TRAFFIC_READY; rank < TRAFFIC_NEVER && all.tasks_n == 0; rank++) {
-        all.is_unhealthy = rank >= TRAFFIC_STARTING;
-        for (size_t i = 0; i < n; i++)
-            if (task_traffic_rank(&tasks[i], requires_readiness) == rank)
-                add_task(d, &tasks[i], &all);
+    for (enum traffic_rank rank = TRAFFIC_READY; rank < TRAFFIC_NEVER && all->tasks_n == 0;
+         rank++) {
+        all->is_unhealthy = rank >= TRAFFIC_STARTING;
+        for (size_t i = 0; i < n; i++) {
+            if (task_traffic_rank(&tasks[i], requires_readiness) != rank)
+                continue;
+            c->earlier[all->tasks_n] =
+                task_specs_earlier(&c->specs, d->store, service->revision, &tasks[i]);
+            add_task(d, &tasks[i], all);
+        }
     }
-    for (size_t i = 0; i < all.tasks_n && service->spec.prefer_site; i++)
-        all.tasks[i].near = own_site_has(site, all.tasks[i].node_id);
+    for (size_t i = 0; i < all->tasks_n && service->spec.prefer_site; i++)
+        all->tasks[i].near = own_site_has(site, all->tasks[i].node_id);
     record_free_list(&task_type, tasks, n);
-    return all;
+}
+
+static void candidates_release(struct candidates *c)
+{
+    task_specs_release(&c->specs);
+    free(c->earlier);
+    free(c->all.tasks);
+}
+
+/* The route of @earlier that has the address of @route, or else its port; NULL: neither. */
+static const struct route_spec *find_earlier_route(const struct spec *earlier,
+                                                   const struct route_spec *route)
+{
+    const struct route_spec *found = NULL;
+    for (size_t i = 0; i < earlier->routes_n; i++) {
+        const struct route_spec *own = &earlier->routes[i];
+        if (own->port != 0 && route_compare(own, route) == 0)
+            return own;
+        if (own->port == route->port)
+            found = own;
+    }
+    return found;
+}
+
+/* A task whose revision does not know the route gets requests only if no other task does. The route
+ * to an auth service is no part of that service's spec. */
+static void choose_tasks(const struct candidates *c, struct route_share *share)
+{
+    bool is_own = false;
+    for (size_t i = 0; i < share->service->spec.routes_n; i++)
+        is_own |= share->spec == &share->service->spec.routes[i];
+    share->tasks = mem_alloc(c->all.tasks_n, sizeof(*share->tasks));
+    share->tasks_n = 0;
+    for (int takes_any = !is_own; takes_any <= 1 && share->tasks_n == 0; takes_any++)
+        for (size_t i = 0; i < c->all.tasks_n; i++) {
+            const struct route_spec *own = c->earlier[i] && !takes_any
+                                               ? find_earlier_route(c->earlier[i], share->spec)
+                                               : share->spec;
+            if (!own)
+                continue;
+            struct route_task *task = &share->tasks[share->tasks_n++];
+            *task = c->all.tasks[i];
+            task->port = own->port;
+            task->protocol = own->protocol;
+            task->proxy_protocol = own->proxy_protocol;
+        }
 }
 
 void route_find_tasks(struct daemon *d, struct route_share *share)
 {
     struct own_site site;
+    struct candidates c;
     own_site_init(&site, d->store, d->id);
-    struct route_share all = share_of(d, &site, share->service);
+    candidates_init(&c, d, &site, share->service);
     own_site_release(&site);
-    share->tasks = all.tasks;
-    share->tasks_n = all.tasks_n;
+    choose_tasks(&c, share);
+    candidates_release(&c);
 }
 
 static void add_shares(struct routes *routes, struct daemon *d, const struct own_site *site,
                        const struct service *service)
 {
-    struct route_share all = share_of(d, site, service);
+    struct candidates c;
+    candidates_init(&c, d, site, service);
     routes->shares =
-        mem_resize(routes->shares, routes->shares_n + service->spec.routes_n, sizeof(all));
+        mem_resize(routes->shares, routes->shares_n + service->spec.routes_n, sizeof(c.all));
     for (size_t i = 0; i < service->spec.routes_n; i++) {
         struct route_share *share = &routes->shares[routes->shares_n++];
-        *share = all;
+        *share = c.all;
         share->spec = &service->spec.routes[i];
         share->weight = route_weight_of(service, share->spec);
-        share->tasks = mem_copy(all.tasks, all.tasks_n * sizeof(*all.tasks));
+        choose_tasks(&c, share);
         /* Who writes both a check and a maintenance page wants that page while the check fails. */
-        if (all.is_unhealthy && *str_or_empty(share->spec->rules.page) &&
+        if (share->is_unhealthy && *str_or_empty(share->spec->rules.page) &&
             service->spec.health.image_check != IMAGE_CHECK_ON)
             share->tasks_n = 0;
     }
-    free(all.tasks);
+    candidates_release(&c);
 }
 
 static void find_lost(struct routes *routes, struct daemon *d)

@@ -26,7 +26,11 @@ enum {
 
 /* A healthy task that this node reaches. */
 struct route_task {
-    int64_t id, slot, node_id;      /* the slot is the replica's number */
+    int64_t id, slot, node_id; /* the slot is the replica's number */
+    /* How it is reached, as the route of its own revision says. */
+    int64_t port;
+    enum route_protocol protocol;
+    bool proxy_protocol;
     char address[INET6_ADDRSTRLEN]; /* IPv6 only for a task that uses the host's network */
     bool silent;                    /* its node does not answer pings */
     /* The task's service has "prefer: site", and the task runs at the same location as this node.
@@ -97,8 +101,8 @@ void routes_release(struct routes *routes);
  * routes->auth. Returns NULL if @i is past the last route. */
 const struct route *routes_at(const struct routes *routes, size_t i);
 
-/* Set share->tasks to the tasks of the share's service that can take requests. The caller frees
- * share->tasks. */
+/* Set share->tasks to the tasks of the share's service that can take requests for share->spec. The
+ * caller frees share->tasks. */
 void route_find_tasks(struct daemon *d, struct route_share *share);
 
 /* Set the percent of each share and the weight of each task. A service's percentage does not depend

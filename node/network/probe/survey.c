@@ -247,7 +247,8 @@ static int64_t served_port(const struct spec *spec)
 static void add_tunnel_path(struct surveyor *s, const struct surveyed_task *t)
 {
     const int64_t port = served_port(&t->service->spec);
-    if (!t->is_here || !t->is_plain || port == 0 || s->survey->node.peers_n == 0)
+    if (!t->is_here || !t->is_plain || port == 0 || t->task->revision != t->service->revision ||
+        s->survey->node.peers_n == 0)
         return;
     cleanup_free char *name = title_of_task(s, t);
     add_path(s, (struct survey_path){
@@ -330,7 +331,7 @@ static void add_backend_paths(struct surveyor *s, const struct service *service,
             continue;
         cleanup_free char *name = title_of_task(s, &s->tasks[k]);
         add_path(
-            s, (struct survey_path){.probe = probe_to(PATH_NODE, address, route->port),
+            s, (struct survey_path){.probe = probe_to(PATH_NODE, address, share.tasks[i].port),
                                     .title = str_printf("the ingress cannot connect to %s", name)});
     }
     free(share.tasks);

@@ -16,6 +16,7 @@
 #include "node/task/network/netstate_egress.h"
 #include "node/task/network/netstate_identities.h"
 #include "node/task/network/same_site_nodes.h"
+#include "node/task/network/task_specs.h"
 #include "node/task/reconcile.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/net/claims.h"
@@ -32,6 +33,8 @@
 
 enum {
     VXLAN_PORT = CLAIM_VXLAN_PORT,
+    HTTP_PORT = 80,
+    HTTPS_PORT = 443,
 };
 
 /* Where the state has @node; false: nowhere that we could send to. */
@@ -493,7 +496,16 @@ struct serving {
     const struct netpaths *paths;
     struct own_site site;
     const struct restore_waits *restores;
+    struct store *store;
+    struct task_specs *specs;
 };
+
+static const struct spec *spec_of(const struct serving *serving, const struct service *service,
+                                  const struct task *task)
+{
+    return task_specs_earlier(serving->specs, serving->store, service->revision, task)
+               ?: &service->spec;
+}
 
 static int compare_serving(const void *a, const void *b)
 {
@@ -611,38 +623,89 @@ static bool is_published_here(const struct netstate *net, const struct network_p
     return false;
 }
 
-static void add_publish(struct netstate *net, const struct service *service,
-                        const struct port_spec *port, const struct serving *serving)
+static uint8_t protocol_number(enum protocol protocol)
+{
+    return protocol == PROTOCOL_UDP ? IPPROTO_UDP : IPPROTO_TCP;
+}
+
+/* The entry of @spec for the number of @port, if possible on the same address; or NULL. */
+static const struct port_spec *find_published(const struct spec *spec, const struct port_spec *port)
+{
+    const struct port_spec *found = NULL;
+    for (const struct port_spec *p = spec->ports; p && p < spec->ports + spec->ports_n; p++)
+        if (p->protocol == port->protocol && p->published == port->published &&
+            (!found || str_equal(str_or_empty(p->host_ip), str_or_empty(port->host_ip))))
+            found = p;
+    return found;
+}
+
+/* Where a task of @spec answers the published @port; 0: its spec does not say. */
+static int64_t published_target(const struct spec *spec, const struct port_spec *port)
+{
+    const struct port_spec *own = find_published(spec, port);
+    for (size_t i = 0; i < spec->ports_n && !own; i++)
+        if (spec->ports[i].protocol == port->protocol && spec->ports[i].target == port->target)
+            return port->target;
+    return own ? own->target : 0;
+}
+
+/* Backends without a port are left out. If that would leave none, all get @fallback instead.
+ * Returns how many remain. */
+static size_t settle_backends(struct network_backend *backends, size_t n, int64_t fallback)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < n; i++)
+        if (backends[i].port != 0)
+            backends[kept++] = backends[i];
+    for (size_t i = 0; i < n && kept == 0; i++)
+        backends[i].port = (uint16_t)fallback;
+    return kept > 0 ? kept : n;
+}
+
+/* With @is_dropped, @port is of an earlier revision, and leads only to tasks that still have it.
+ * The caller frees the backends. */
+static struct network_publish publish_of(const struct netstate *net, const struct service *service,
+                                         const struct port_spec *port, bool is_dropped,
+                                         const struct serving *serving)
 {
     size_t n;
     cleanup_free const struct task **tasks =
         port->slot ? serving_in_slot(net, serving, service, port->slot, false, &n)
                    : serving_of(serving, service, &n);
-    struct network_publish *p = &net->publishes[net->state.publishes_n];
     struct network_backend *backends = mem_alloc(2 * n, sizeof(*backends));
-    *p = (struct network_publish){.protocol =
-                                      port->protocol == PROTOCOL_UDP ? IPPROTO_UDP : IPPROTO_TCP,
-                                  .port = (uint16_t)port->published,
-                                  .has6 = net->ipv6 && has_ipv6(service),
-                                  .backends = backends};
+    struct network_publish p = {.protocol = protocol_number(port->protocol),
+                                .port = (uint16_t)port->published,
+                                .has6 = net->ipv6 && has_ipv6(service),
+                                .backends = backends};
     if (*str_or_empty(port->host_ip))
-        check(netip_parse(port->host_ip, &p->address)); /* checked when it was applied */
+        check(netip_parse(port->host_ip, &p.address)); /* checked when it was applied */
     for (size_t i = 0; i < 2 * n; i++) {
-        struct network_backend *b = &backends[p->backends_n];
+        struct network_backend *b = &backends[p.backends_n];
         const struct task *task = tasks[i / 2];
         if ((port->mode == PORT_HOST && task->node_id != net->state.node_id) ||
             restore_waits_is_loader(serving->restores, task, &service->spec) ||
             !backend_address(net, task, i % 2, &b->address))
             continue;
-        b->port = (uint16_t)port->target;
-        p->has6 |= i % 2;
-        p->backends_n++;
+        const struct spec *spec = spec_of(serving, service, task);
+        if (is_dropped && !find_published(spec, port))
+            continue;
+        b->port = (uint16_t)(spec == &service->spec ? port->target : published_target(spec, port));
+        p.has6 |= i % 2;
+        p.backends_n++;
     }
+    p.backends_n = settle_backends(backends, p.backends_n, port->target);
+    return p;
+}
+
+static void add_publish(struct netstate *net, const struct service *service,
+                        const struct port_spec *port, const struct serving *serving)
+{
+    const struct network_publish p = publish_of(net, service, port, false, serving);
     /* Where no task is, a port of its machine alone is the machine's. */
-    if (port->mode == PORT_HOST && (p->backends_n == 0 || is_published_here(net, p)))
-        free(backends);
+    if (port->mode == PORT_HOST && (p.backends_n == 0 || is_published_here(net, &p)))
+        free((void *)(uintptr_t)p.backends);
     else
-        net->state.publishes_n++;
+        net->publishes[net->state.publishes_n++] = p;
 }
 
 /* Those that differ from their targets. The spec may list one under several names. */
@@ -653,7 +716,7 @@ static void add_service_ports(const struct service_port *list, size_t list_n,
     size_t n = 0;
     for (size_t i = 0; i < list_n; i++) {
         const struct service_port *p = &list[i];
-        const uint8_t protocol = p->protocol == PROTOCOL_UDP ? IPPROTO_UDP : IPPROTO_TCP;
+        const uint8_t protocol = protocol_number(p->protocol);
         bool wanted = p->port != p->target;
         for (size_t k = 0; k < n && wanted; k++)
             wanted = ports[k].protocol != protocol || ports[k].port != p->port;
@@ -663,6 +726,74 @@ static void add_service_ports(const struct service_port *list, size_t list_n,
     }
     s->ports = ports;
     s->ports_n = n;
+}
+
+/* A task behind the address of a service, and the ports that its own revision translates. */
+struct translator {
+    const struct service_port *ports;
+    size_t ports_n;
+};
+
+/* Where @task answers @port of its service's address; 0: its revision does not say. */
+static int64_t service_target(const struct translator *task, const struct service_port *port)
+{
+    int64_t target = task->ports_n == 0 ? port->port : 0;
+    for (size_t i = 0; i < task->ports_n; i++) {
+        const struct service_port *own = &task->ports[i];
+        if (own->protocol == port->protocol && own->port == port->port)
+            return own->target;
+        if (own->protocol == port->protocol &&
+            (own->target == port->target || (own->target == port->port && target == 0)))
+            target = own->target;
+    }
+    return target;
+}
+
+/* Give @port backends of its own, unless it has them or all of @tasks answer it where s->ports
+ * says. @tasks is in step with s->backends. */
+static void add_split(struct network_service *s, const struct translator *tasks,
+                      const struct service_port *port)
+{
+    struct network_publish split = {.protocol = protocol_number(port->protocol),
+                                    .port = (uint16_t)port->port,
+                                    .has6 = true,
+                                    .address = s->address};
+    uint16_t usual = split.port;
+    bool differs = false;
+    for (size_t i = 0; i < s->splits_n; i++)
+        if (s->splits[i].protocol == split.protocol && s->splits[i].port == split.port)
+            return;
+    for (size_t i = 0; i < s->ports_n; i++)
+        if (s->ports[i].protocol == split.protocol && s->ports[i].port == split.port)
+            usual = s->ports[i].target;
+    for (size_t i = 0; i < s->backends_n; i++)
+        differs |= service_target(&tasks[i], port) != usual;
+    if (!differs)
+        return;
+    struct network_backend *backends = mem_alloc(s->backends_n, sizeof(*backends));
+    struct network_publish *splits = (void *)(uintptr_t)s->splits;
+    for (size_t i = 0; i < s->backends_n; i++)
+        backends[i] =
+            (struct network_backend){s->backends[i], (uint16_t)service_target(&tasks[i], port)};
+    split.backends = backends;
+    split.backends_n = settle_backends(backends, s->backends_n, usual);
+    ARRAY_ADD(splits, s->splits_n) = split;
+    s->splits = splits;
+}
+
+static void add_splits(struct network_service *s, const struct translator *tasks,
+                       const struct translator *newest)
+{
+    const struct translator *last = newest;
+    for (size_t i = 0; i < s->backends_n; i++) {
+        if (tasks[i].ports == newest->ports || tasks[i].ports == last->ports)
+            continue;
+        last = &tasks[i];
+        for (size_t k = 0; k < newest->ports_n; k++)
+            add_split(s, tasks, &newest->ports[k]);
+        for (size_t k = 0; k < last->ports_n; k++)
+            add_split(s, tasks, &last->ports[k]);
+    }
 }
 
 /* The address of a service in one network stands for its tasks' there. Many become healthy only
@@ -683,13 +814,20 @@ static void add_service(struct netstate *net, const struct service *service,
         return;
     struct in6_addr *backends = mem_alloc(n, sizeof(*backends));
     s->backends = backends;
-    add_service_ports(name ? name->ports : service->spec.service_ports,
-                      name ? name->ports_n : service->spec.service_ports_n, s);
+    cleanup_free struct translator *translators = mem_alloc(n, sizeof(*translators));
+    struct translator newest;
+    newest.ports = task_specs_service_ports(&service->spec, name, &newest.ports_n);
+    add_service_ports(newest.ports, newest.ports_n, s);
     for (size_t i = 0; i < n; i++)
-        for (size_t k = 0; k < tasks[i]->addresses_n; k++)
-            if (tasks[i]->addresses[k].network_id == address->network_id &&
-                read_address(net, &tasks[i]->addresses[k], six, &backends[s->backends_n]))
-                s->backends_n++;
+        for (size_t k = 0; k < tasks[i]->addresses_n; k++) {
+            if (tasks[i]->addresses[k].network_id != address->network_id ||
+                !read_address(net, &tasks[i]->addresses[k], six, &backends[s->backends_n]))
+                continue;
+            struct translator *own = &translators[s->backends_n++];
+            own->ports =
+                task_specs_service_ports(spec_of(serving, service, tasks[i]), name, &own->ports_n);
+        }
+    add_splits(s, translators, &newest);
     net->state.services_n++;
 }
 
@@ -700,6 +838,9 @@ struct gathering {
     const struct task *tasks;
     size_t tasks_n;
     size_t publishes_cap, services_cap;
+    struct network_publish *dropped; /* ports that only tasks of earlier revisions have */
+    size_t dropped_n;
+    bool has_sites;
 };
 
 static void *make_room(void *list, size_t size, size_t needed, size_t *cap)
@@ -708,6 +849,43 @@ static void *make_room(void *list, size_t size, size_t needed, size_t *cap)
         return list;
     *cap = 2 * needed;
     return mem_resize(list, *cap, size);
+}
+
+static void gather_dropped(struct gathering *g, const struct service *service)
+{
+    const struct task_specs *specs = g->serving->specs;
+    const size_t n = g->serving->n;
+    for (size_t i = 0; i < n; i++)
+        if (g->serving->tasks[i]->service_id == service->id)
+            spec_of(g->serving, service, g->serving->tasks[i]);
+    for (size_t i = 0; i < specs->n; i++) {
+        const struct revision *old = specs->items[i];
+        for (size_t k = 0; k < old->spec.ports_n && old->service_id == service->id; k++)
+            if (!find_published(&service->spec, &old->spec.ports[k]))
+                LIST_ADD(g->dropped) =
+                    publish_of(g->net, service, &old->spec.ports[k], true, g->serving);
+    }
+}
+
+/* Such a port is no longer reserved, so it gives way to other services and to the ingress. */
+static void add_dropped(struct gathering *g)
+{
+    struct netstate *net = g->net;
+    const size_t reserved_n = net->state.publishes_n;
+    net->publishes = make_room(net->publishes, sizeof(*net->publishes), reserved_n + g->dropped_n,
+                               &g->publishes_cap);
+    for (const struct network_publish *p = g->dropped; p && p < g->dropped + g->dropped_n; p++) {
+        bool is_taken = is_published_here(net, p) ||
+                        (g->has_sites && (p->port == HTTP_PORT || p->port == HTTPS_PORT));
+        for (size_t i = 0; i < reserved_n; i++)
+            is_taken |=
+                net->publishes[i].port == p->port && net->publishes[i].protocol == p->protocol;
+        if (is_taken || p->backends_n == 0)
+            free((void *)(uintptr_t)p->backends);
+        else
+            net->publishes[net->state.publishes_n++] = *p;
+    }
+    free(g->dropped);
 }
 
 static void gather_service(void *arg, const void *row)
@@ -723,6 +901,9 @@ static void gather_service(void *arg, const void *row)
                   &g->services_cap);
     for (size_t k = 0; k < service->spec.ports_n && !service->removed; k++)
         add_publish(net, service, &service->spec.ports[k], g->serving);
+    if (!service->removed && !rollout_is_settled(service->rollout))
+        gather_dropped(g, service);
+    g->has_sites |= service->spec.routes_n > 0;
     netstate_add_identities(net, service, g->tasks, g->tasks_n);
     for (size_t k = 0; k < 2 * service->addresses_n; k++)
         add_service(net, service, NULL, &service->addresses[k / 2], k % 2, g->serving);
@@ -737,9 +918,9 @@ static void gather_service(void *arg, const void *row)
 static void add_services(struct netstate *net, struct store *store, const struct serving *serving,
                          const struct task *tasks, size_t tasks_n)
 {
-    store_each(
-        store, TABLE_SERVICE, gather_service,
-        &(struct gathering){.net = net, .serving = serving, .tasks = tasks, .tasks_n = tasks_n});
+    struct gathering g = {.net = net, .serving = serving, .tasks = tasks, .tasks_n = tasks_n};
+    store_each(store, TABLE_SERVICE, gather_service, &g);
+    add_dropped(&g);
     net->state.publishes = net->publishes;
     net->state.services = net->services;
 }
@@ -769,7 +950,11 @@ bool netstate_init(struct netstate *net, struct daemon *d, const struct netpaths
     struct serving serving = find_serving(net, paths, tasks, tasks_n);
     own_site_init(&serving.site, d->store, d->id);
     serving.restores = restore_gate_waits(d);
+    struct task_specs specs = {0};
+    serving.store = d->store;
+    serving.specs = &specs;
     add_services(net, d->store, &serving, tasks, tasks_n);
+    task_specs_release(&specs);
     own_site_release(&serving.site);
     free(serving.tasks);
     record_free_list(&task_type, tasks, tasks_n);
@@ -801,6 +986,9 @@ void netstate_release(struct netstate *net)
     for (size_t i = 0; i < net->state.services_n; i++) {
         free((void *)(uintptr_t)net->services[i].backends);
         free((void *)(uintptr_t)net->services[i].ports);
+        for (size_t k = 0; k < net->services[i].splits_n; k++)
+            free((void *)(uintptr_t)net->services[i].splits[k].backends);
+        free((void *)(uintptr_t)net->services[i].splits);
     }
     free(net->services);
     free(net->internals);

@@ -76,6 +76,8 @@ static struct conntrack_ways ways_of(const struct netplan *plan)
         n += plan->services[i]->backends_n;
     for (size_t i = 0; i < plan->publishes_n; i++)
         n += plan->publishes[i]->backends_n;
+    for (size_t i = 0; i < plan->splits_n; i++)
+        n += plan->splits[i]->backends_n;
     struct conntrack_ways ways = {.list = mem_alloc(n, sizeof(*ways.list))};
     for (size_t i = 0; i < plan->services_n; i++) {
         const struct network_service *s = plan->services[i];
@@ -84,8 +86,9 @@ static struct conntrack_ways ways_of(const struct netplan *plan)
             ways.list[ways.n++] =
                 (struct conntrack_way){.from = s->address, .to = s->backends[k], .ports = ports};
     }
-    for (size_t i = 0; i < plan->publishes_n; i++) {
-        const struct network_publish *p = plan->publishes[i];
+    for (size_t i = 0; i < plan->publishes_n + plan->splits_n; i++) {
+        const struct network_publish *p =
+            i < plan->publishes_n ? plan->publishes[i] : plan->splits[i - plan->publishes_n];
         for (size_t k = 0; k < p->backends_n; k++)
             ways.list[ways.n++] =
                 (struct conntrack_way){.from = p->address,
@@ -154,12 +157,25 @@ static uint16_t target_of(const struct network_service *service, const struct tu
     return original->destination_port;
 }
 
+static bool leads_to(const struct network_publish *publish, const struct tuple *reply)
+{
+    for (size_t i = 0; i < publish->backends_n; i++)
+        if (netip_equal(&publish->backends[i].address, &reply->source) &&
+            publish->backends[i].port == reply->source_port)
+            return true;
+    return false;
+}
+
 /* True when a service address or a published port still leads from @original to the source of
  * @reply. */
 static bool is_current(const struct netplan *plan, const struct tuple *original,
                        const struct tuple *reply)
 {
     const struct network_service *service = netplan_find_service(plan, &original->destination);
+    for (size_t i = 0; service && i < service->splits_n; i++)
+        if (service->splits[i].protocol == original->protocol &&
+            service->splits[i].port == original->destination_port)
+            return leads_to(&service->splits[i], reply);
     for (size_t i = 0; service && i < service->backends_n; i++)
         if (netip_equal(&service->backends[i], &reply->source))
             return target_of(service, original) == reply->source_port;
@@ -167,11 +183,7 @@ static bool is_current(const struct netplan *plan, const struct tuple *original,
         return false;
     const struct network_publish *publish = netplan_find_publish(
         plan, original->protocol, &original->destination, original->destination_port);
-    for (size_t i = 0; publish && i < publish->backends_n; i++)
-        if (netip_equal(&publish->backends[i].address, &reply->source) &&
-            publish->backends[i].port == reply->source_port)
-            return true;
-    return false;
+    return publish && leads_to(publish, reply);
 }
 
 static bool is_own(const struct netaddresses *own, const struct in6_addr *address)

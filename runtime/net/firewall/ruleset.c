@@ -232,6 +232,16 @@ static void build_dnat_rules(struct nft_batch *b, const char *chain,
     nft_rule_end(b, rule);
 }
 
+static void build_split_rule(struct nft_batch *b, const char *chain,
+                             const struct match_family *family)
+{
+    struct nftnl_rule *rule = nft_rule(b, chain);
+    match_family(rule, family);
+    match_load_bound(rule, family);
+    nft_map(rule, family->splits, NFT_REG_1, NFT_REG_VERDICT);
+    nft_rule_end(b, rule);
+}
+
 /* Ports on one address. One without a backend needs no rule: nobody listens, so the kernel refuses.
  */
 static void build_bound_rule(struct nft_batch *b, const char *chain,
@@ -306,6 +316,8 @@ static void build_dnat(struct nft_batch *b, const struct netplan *plan)
         build_dns_redirect(b, chains[i].name, netname_gateway(), false);
         if (chains[i].hook == NF_INET_PRE_ROUTING)
             build_docker_resolver(b);
+        for (size_t k = 0; plan->splits_n > 0 && k < families_n(plan); k++)
+            build_split_rule(b, chains[i].name, families[k]);
         for (size_t k = 0; k < families_n(plan); k++)
             build_dnat_rules(b, chains[i].name, families[k]);
         if (plan->bound && chains[i].hook == NF_INET_PRE_ROUTING)

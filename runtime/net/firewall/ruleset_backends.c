@@ -18,7 +18,8 @@ enum {
 enum lookup {
     BY_ADDRESS, /* of a service */
     BY_PORT,
-    BY_BOTH, /* a port on one address */
+    BY_BOTH,  /* a port on one address */
+    BY_SPLIT, /* a port on the address of a service */
 };
 
 /* The two maps of a lookup: from a key to a chain, and from a key and a number to a backend. */
@@ -33,6 +34,8 @@ static struct maps maps_of(const struct match_family *family, enum lookup by)
         return (struct maps){family->services, family->backends, family->len};
     if (by == BY_PORT)
         return (struct maps){family->ports, family->port_backends, PORT_KEY};
+    if (by == BY_SPLIT)
+        return (struct maps){family->splits, family->split_backends, PORT_KEY + family->len};
     return (struct maps){family->bound, family->bound_backends, PORT_KEY + family->len};
 }
 
@@ -93,7 +96,7 @@ static void add_choice_rule(struct nft_batch *b, const struct match_family *fami
     }
     if (by == BY_PORT)
         match_load_port(rule);
-    else if (by == BY_BOTH)
+    else if (by != BY_ADDRESS)
         match_load_bound(rule, family);
     else
         nft_payload(rule, NFT_PAYLOAD_NETWORK_HEADER, family->destination, family->len, NFT_REG_1);
@@ -217,7 +220,15 @@ static bool is_found_by(const struct network_publish *publish, const struct matc
 {
     if (netip_is_none(&publish->address))
         return by == BY_PORT;
-    return by == BY_BOTH && netip_is4(&publish->address) == (family == &match_ip4);
+    return by != BY_PORT && netip_is4(&publish->address) == (family == &match_ip4);
+}
+
+/* Number @i of the ports that may be found @by that, or NULL after the last. */
+static const struct network_publish *port_at(const struct netplan *plan, enum lookup by, size_t i)
+{
+    if (by == BY_SPLIT)
+        return i < plan->splits_n ? plan->splits[i] : NULL;
+    return i < plan->publishes_n ? plan->publishes[i] : NULL;
 }
 
 /* The next backend of @publish that is of @family, from number *@i on, which is moved behind it.
@@ -248,9 +259,10 @@ static void build_port_chains(struct nft_batch *b, const struct netplan *plan,
                               const struct match_family *family, enum lookup by)
 {
     struct counts counts = {0};
-    for (size_t i = 0; i < plan->publishes_n; i++)
-        if (is_found_by(plan->publishes[i], family, by))
-            counts_add(&counts, port_backends(plan->publishes[i], family));
+    const struct network_publish *publish;
+    for (size_t i = 0; (publish = port_at(plan, by, i)); i++)
+        if (is_found_by(publish, family, by))
+            counts_add(&counts, port_backends(publish, family));
     build_chains(b, family, by, &counts);
     free(counts.seen);
 }
@@ -285,8 +297,8 @@ static void build_ports(struct nft_batch *b, const struct netplan *plan,
     nft_set_data(backends, nft_type_pair(family->type, NFT_TYPE_SERVICE), family->len + PORT);
     nft_set_loose(ports);
     nft_set_loose(backends);
-    for (size_t i = 0; i < plan->publishes_n; i++) {
-        const struct network_publish *publish = plan->publishes[i];
+    const struct network_publish *publish;
+    for (size_t i = 0; (publish = port_at(plan, by, i)); i++) {
         const size_t n = port_backends(publish, family);
         unsigned char key[NFT_KEY_MAX];
         if (!is_found_by(publish, family, by) || (family == &match_ip6 && !publish->has6))
@@ -322,6 +334,7 @@ void ruleset_build_chains(struct nft_batch *b, const struct netplan *plan,
 {
     build_port_chains(b, plan, family, BY_PORT);
     build_port_chains(b, plan, family, BY_BOTH);
+    build_port_chains(b, plan, family, BY_SPLIT);
     build_service_chains(b, plan, family);
 }
 
@@ -332,6 +345,8 @@ void ruleset_build_backends(struct nft_batch *b, const struct netplan *plan,
     build_closed(b, plan, family);
     if (plan->bound)
         build_ports(b, plan, family, BY_BOTH);
+    if (plan->splits_n > 0)
+        build_ports(b, plan, family, BY_SPLIT);
     build_services(b, plan, family);
     build_targets(b, plan, family);
 }

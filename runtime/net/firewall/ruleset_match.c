@@ -32,6 +32,8 @@ const struct match_family match_ip4 = {
     .closed = "closed",
     .bound = "bound",
     .bound_backends = "bound_backends",
+    .splits = "splits",
+    .split_backends = "split_backends",
 };
 
 const struct match_family match_ip6 = {
@@ -56,6 +58,8 @@ const struct match_family match_ip6 = {
     .closed = "closed6",
     .bound = "bound6",
     .bound_backends = "bound_backends6",
+    .splits = "splits6",
+    .split_backends = "split_backends6",
 };
 
 void match_device(struct nftnl_rule *rule, uint32_t key, uint32_t op, const char *name)

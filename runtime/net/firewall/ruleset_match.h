@@ -19,8 +19,9 @@ struct match_family {
     enum nft_type type;
     const char *endpoints, *pairs, *ranges, *internals, *itself, *zoned, *identities;
     const char *services, *backends, *ports, *port_backends, *closed;
-    const char *targets;                /* of the ports of service addresses */
-    const char *bound, *bound_backends; /* of ports on one address */
+    const char *targets;                 /* of the ports of service addresses */
+    const char *bound, *bound_backends;  /* of ports on one address */
+    const char *splits, *split_backends; /* of network_service.splits */
 };
 extern const struct match_family match_ip4, match_ip6;
 

@@ -116,6 +116,54 @@ int volume_mount(const char *path, const struct volume_mount *m, struct err *err
 
 /* --- networks --------------------------------------------------------------------------------- */
 
+static void forget_ways(bool of_ingress)
+{
+    struct machine *m = &world->machines[me->machine];
+    size_t kept = 0;
+    for (size_t i = 0; i < m->ways_n; i++)
+        if ((m->ways[i].kind == WAY_INGRESS) != of_ingress)
+            m->ways[kept++] = m->ways[i];
+    m->ways_n = kept;
+}
+
+static void add_way(enum way_kind kind, int port, const char *task, int target)
+{
+    struct machine *m = &world->machines[me->machine];
+    if (m->ways_n == ARRAY_SIZE(m->ways))
+        return;
+    m->ways[m->ways_n] = (struct way){.kind = kind, .port = port, .target = target};
+    str_fill(m->ways[m->ways_n++].task, sizeof(m->ways->task), task);
+}
+
+static void add_backend(const struct network_state *state, enum way_kind kind, int port,
+                        struct network_backend to)
+{
+    for (size_t i = 0; i < state->endpoints_n; i++)
+        if (netip_equal(&state->endpoints[i].addresses[0].address, &to.address))
+            add_way(kind, port, state->endpoints[i].id, to.port);
+}
+
+static void add_publish(const struct network_state *state, enum way_kind kind,
+                        const struct network_publish *p)
+{
+    for (size_t i = 0; i < p->backends_n; i++)
+        add_backend(state, kind, p->port, p->backends[i]);
+}
+
+static void add_service(const struct network_state *state, const struct network_service *s)
+{
+    uint16_t target = 80;
+    for (size_t i = 0; i < s->splits_n; i++)
+        if (s->splits[i].port == 80) {
+            add_publish(state, WAY_SERVICE, &s->splits[i]);
+            return;
+        }
+    for (size_t i = 0; i < s->ports_n; i++)
+        target = s->ports[i].port == 80 ? s->ports[i].target : target;
+    for (size_t i = 0; i < s->backends_n; i++)
+        add_backend(state, WAY_SERVICE, 80, (struct network_backend){s->backends[i], target});
+}
+
 int network_apply_each(struct network_memory *memory, const struct network_state *state,
                        bool *ret_connected, struct err *err)
 {
@@ -128,8 +176,12 @@ int network_apply_each(struct network_memory *memory, const struct network_state
         return rv;
     struct machine *m = &world->machines[me->machine];
     m->backends = m->served_ports = 0;
+    forget_ways(false);
+    for (size_t i = 0; i < state->services_n; i++)
+        add_service(state, &state->services[i]);
     for (size_t i = 0; i < state->publishes_n; i++) {
         const struct network_publish *p = &state->publishes[i];
+        add_publish(state, WAY_PUBLISHED, p);
         m->backends += p->backends_n;
         if (p->backends_n > 0 && p->port >= FIRST_PORT && p->port < FIRST_PORT + 64)
             m->served_ports |= UINT64_C(1) << (p->port - FIRST_PORT);
@@ -312,7 +364,15 @@ int haproxy_sync(const struct runtime *rt, struct haproxy_memory *memory,
                  const struct routes *routes, const struct buf *challenges,
                  struct haproxy_usage *usage, struct err *err)
 {
-    (void)rt, (void)memory, (void)routes, (void)challenges, (void)usage;
+    (void)rt, (void)memory, (void)challenges, (void)usage;
+    forget_ways(true);
+    for (size_t i = 0; i < routes->shares_n; i++)
+        for (size_t k = 0; k < routes->shares[i].tasks_n; k++) {
+            const struct route_task *task = &routes->shares[i].tasks[k];
+            cleanup_free char *id = str_printf("t%" PRId64, task->id);
+            if (task->node_id == world->machines[me->machine].node_id)
+                add_way(WAY_INGRESS, 80, id, (int)task->port);
+        }
     return boundary_may_fail("configure HAProxy", err);
 }
 

@@ -109,6 +109,17 @@ struct wire {
     int64_t peer_id;
 };
 
+/* Where a machine passes requests on to one of its own containers. */
+struct way {
+    enum way_kind {
+        WAY_PUBLISHED,
+        WAY_SERVICE, /* port 80 of a service's address */
+        WAY_INGRESS,
+    } kind;
+    int port, target;
+    char task[24]; /* the ID of the container that has the network */
+};
+
 struct machine {
     bool powered;
     bool disk_full;
@@ -133,6 +144,8 @@ struct machine {
     const char *options;         /* more of them for its daemon, or NULL */
     size_t backends;             /* that its published ports lead to */
     uint64_t served_ports;       /* the set of those that lead to any, from FIRST_PORT on */
+    struct way ways[64];
+    size_t ways_n;
     struct quota_cgroup {
         char name[96];
         int64_t memory_bytes;
