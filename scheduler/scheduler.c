@@ -9,6 +9,7 @@
 #include "scheduler/explain/affinity_explain.h"
 #include "scheduler/failover/single.h"
 #include "scheduler/jobs.h"
+#include "scheduler/placement/companion.h"
 #include "scheduler/placement/elsewhere.h"
 #include "scheduler/placement/misplaced.h"
 #include "scheduler/placement/rebalance.h"
@@ -59,7 +60,8 @@ static void plan_service(struct planner *planner, const struct service_tasks *se
     placement_init(&placement, planner, service);
     slots_init(&slots, planner, service, &placement);
     replace_missing(&slots);
-    update_step(&slots);
+    if (!service->service->removed) /* a sidecar that only old tasks have */
+        update_step(&slots);
     replace_missing(&slots);
     slots_release(&slots);
     placement_release(&placement);
@@ -74,7 +76,7 @@ void scheduler_plan(const struct view *view, struct plan *plan)
     replication_plan(&planner);
     for (size_t i = 0; i < view->services_n; i++) {
         const struct service_tasks *service = &planner.lookup.services[i];
-        if (service->service->removed)
+        if (service->service->removed && !companion_left_partner(&planner.lookup, service->service))
             wind_up(&planner, service);
         else if (mode_is_job(service->service->spec.mode))
             jobs_plan(&planner, service);

@@ -75,6 +75,7 @@ struct view {
     bool paths_reported; /* false: some nodes are too old for that, and host paths are ignored */
     bool upgrading;      /* some nodes are too old to say which tasks have data (patience.h) */
     bool starts_old_revisions; /* all nodes can create a task of an earlier revision */
+    bool keeps_left_sidecars;  /* all nodes can create a task of a removed sidecar */
     bool marks_optional_moves; /* all nodes know task.move_is_optional */
     const struct host_path *paths;
     size_t paths_n;

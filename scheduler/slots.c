@@ -69,7 +69,9 @@ static void list_nodes(struct slots *slots)
 
 static void list_replicas(struct slots *slots)
 {
-    int64_t replicas = slots_service(slots)->spec.replicas;
+    const struct service *partner =
+        companion_left_partner(&slots->planner->lookup, slots_service(slots));
+    int64_t replicas = (partner ?: slots_service(slots))->spec.replicas;
     if (replicas < 0 ||
         (slots_service(slots)->stopped && !spec_is_standalone(&slots_service(slots)->spec)))
         replicas = 0;
@@ -224,7 +226,8 @@ static void seat_held(struct slots *slots, const struct task *task, const struct
              answer.refusal == WRITE_NOT_HOME)
         planner_end(slots->planner, slots_service(slots), task, "%s", answer.cause);
     else if (!may_stay(task, node) || is_in_the_way(slots, slot, task) ||
-             !companion_stays(&slots->planner->lookup, task) || slot->has_behind)
+             !companion_stays(&slots->planner->lookup, task) || slot->has_behind ||
+             slots_service(slots)->removed)
         planner_end(slots->planner, slots_service(slots), task,
                     "no longer needed as a replacement");
     else if (slot->held)
@@ -251,6 +254,11 @@ static void seat(struct slots *slots, const struct task *task, const struct node
     struct slot *slot = slot_of(slots, task);
     if (!slot) {
         end_surplus(slots, task, node);
+        return;
+    }
+    if (companion_yields(slots->planner, slots_service(slots), task)) {
+        planner_end(slots->planner, slots_service(slots), task, "its slot has another task");
+        slot->blocked |= node->status == NODE_UP && !task_is_terminal(task->state);
         return;
     }
     if (!slot->has_behind && companion_is_behind(slots->planner, slots_service(slots), task)) {
@@ -419,7 +427,7 @@ static void judge(struct slots *slots, struct slot *slot, const struct node *nod
 /* A global service for which no node will do would be silent: say why. */
 static void explain_no_node(struct slots *slots)
 {
-    if (slots_service(slots)->stopped || slots->withdrawn)
+    if (slots_service(slots)->stopped || slots_service(slots)->removed || slots->withdrawn)
         return;
     for (size_t i = 0; i < slots->n; i++)
         if (slots->list[i].task || slots->list[i].state != SLOT_CLOSED)
@@ -457,6 +465,9 @@ void slots_init(struct slots *slots, struct planner *planner, const struct servi
         list_nodes(slots);
     else
         list_replicas(slots);
+    for (size_t i = 0; i < slots->n && service->service->removed; i++)
+        slots->list[i].wanted &=
+            companion_is_still_wanted(&planner->lookup, service->service, slots->list[i].id);
     slots->withdrawn =
         service_is_withdrawn(service->service, planner->view->services, planner->view->services_n);
     slots->held_back = rollout_is_held_back(slots);

@@ -9,6 +9,7 @@ static bool choose(struct reader *r, const char *name, bool named, bool *chosen)
 {
     static const char *const keys[] = {"depends_on",   "links", "volumes_from",
                                        "network_mode", "pid",   "ipc"};
+    static const char *const sidecar_keys[] = {"ready-with", "start-after"};
     size_t at = 0;
     while (at < r->services->n && !str_equal(r->services->pairs[at].key->text, name))
         at++;
@@ -28,6 +29,15 @@ static bool choose(struct reader *r, const char *name, bool named, bool *chosen)
             cleanup_free char *text = item->kind == YAML_SCALAR ? compose_text(r, item) : NULL;
             char *rest = text, *first = strsep(&rest, ":");
             choose(r, needs->kind == YAML_SCALAR ? rest : first, false, chosen);
+        }
+    }
+    const struct yaml *own = yaml_get(service, "x-wherry");
+    for (size_t k = 0; own && k < ARRAY_SIZE(sidecar_keys); k++) {
+        const struct yaml *list = yaml_get(own, sidecar_keys[k]);
+        for (size_t i = 0; list && list->kind == YAML_LIST && i < list->n; i++) {
+            const struct yaml *item = yaml_get(list->items[i], "service") ?: list->items[i];
+            cleanup_free char *text = item->kind == YAML_SCALAR ? compose_text(r, item) : NULL;
+            choose(r, text, false, chosen);
         }
     }
     return true;

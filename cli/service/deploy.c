@@ -381,18 +381,21 @@ static void print_sites(struct cli *cli, const struct deploy_request *request, b
 
 static int wait_deployed(struct cli *cli, const struct deploy_options *o,
                          const struct deploy_request *request, const struct deploy_reply *reply,
-                         bool changed, struct err *err)
+                         const struct plan_reply *plan, struct err *err)
 {
     cleanup_free char **names = mem_alloc(request->services_n, sizeof(char *));
+    bool removes = request->prune;
+    for (size_t i = 0; i < plan->items_n; i++)
+        removes |= str_equal(plan->items[i].action, "remove");
     for (size_t i = 0; i < request->services_n; i++)
         names[i] = str_printf("%s.%s", request->name, request->services[i].name);
     int rv = rollout_wait(cli,
                           &(struct rollout_request){.filter = request->name,
                                                     .names = (const char *const *)names,
                                                     .names_n = request->services_n,
-                                                    .removed = request->prune,
+                                                    .removed = removes,
                                                     .index = reply->index,
-                                                    .changed = changed,
+                                                    .changed = plan->changes,
                                                     .deploy = reply,
                                                     .timeout_ms = o->timeout_ms,
                                                     .what = "The deploy"},
@@ -449,7 +452,7 @@ static int deploy(struct cli *cli, const struct deploy_options *o, struct compos
         if (!o->detach)
             rv = local_mounts_await(cli, project, o->timeout_ms ?: TIMEOUT_DEFAULT_MS, err);
         if (!o->detach && rv == 0)
-            rv = wait_deployed(cli, o, &request, &reply, plan.changes, err);
+            rv = wait_deployed(cli, o, &request, &reply, &plan, err);
         /* Stored warnings replace those of the deploy before. */
         slot_advice_print(cli, &request, cli->is_stored ? NULL : &plan, o->detach);
         if (rv == 0)

@@ -7,6 +7,7 @@
 #include "cli/compose/compose.h"
 #include "cli/text/confirm.h"
 #include "cluster/api/one_off.h"
+#include "store/spec/sidecars.h"
 
 bool selection_skips(const struct compose_project *project, const char *service)
 {
@@ -85,7 +86,10 @@ void selection_drop_sidecars(struct cli *cli, const struct compose_project *proj
 {
     cleanup_of(service_list_reply) struct service_list_reply list = {0};
     struct err ignored; /* the stack is new, or the deploy itself reports it */
-    if (cli_call(cli, "service.list", &(struct filter_request){project->name}, &list, &ignored) < 0)
+    cleanup_of(status_reply) struct status_reply status = {0};
+    if (cli_call(cli, "cluster.status", &(struct empty){0}, &status, &ignored) < 0 ||
+        status.level >= POD_LEVEL ||
+        cli_call(cli, "service.list", &(struct filter_request){project->name}, &list, &ignored) < 0)
         return;
     for (size_t i = 0; i < list.services_n; i++) {
         const struct service_info *info = &list.services[i];

@@ -38,11 +38,9 @@ struct selection_spared {
 void selection_spared_release(struct selection_spared *spared);
 #define cleanup_spared __attribute__((cleanup(selection_spared_release)))
 
-/* Make @request remove each deployed sidecar that is no longer in the file, if the sidecar's main
- * service is being deployed. (A sidecar is a service whose tasks run beside those of its main
- * service.) @request must not prune yet. If there is such a sidecar, this turns pruning on and
- * lists all other services that the deploy leaves out as services to keep. @request borrows that
- * list from @spared, which the caller zeroes first. */
+/* Do for a node before 0.12.0 what prune_left_sidecars() does: make @request, which must not prune
+ * yet, remove the sidecars that have left the file, and keep all else. It borrows that list from
+ * @spared, which the caller zeroes first. */
 void selection_drop_sidecars(struct cli *cli, const struct compose_project *project,
                              struct deploy_request *request, struct selection_spared *spared);
 

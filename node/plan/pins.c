@@ -16,6 +16,7 @@
 #include "store/git/git_state.h"
 #include "store/level.h"
 #include "store/spec/pre_start.h"
+#include "store/spec/sidecars.h"
 
 #include <pthread.h>
 
@@ -248,7 +249,7 @@ static bool find_deployed(struct daemon *d, const char *stack, const char *servi
 {
     if (store_find_service(d->store, stack, service, ret) < 0)
         return false;
-    if (!ret->removed)
+    if (!ret->removed || sidecar_is_leaving(d->store, ret))
         return true;
     record_release(&service_type, ret);
     return false;

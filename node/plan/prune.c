@@ -65,6 +65,49 @@ static void keep_command(const struct service *services, size_t n, size_t comman
         }
 }
 
+static bool has_name(char *const *names, size_t n, const char *name)
+{
+    for (size_t i = 0; i < n; i++)
+        if (str_equal(names[i], name))
+            return true;
+    return false;
+}
+
+/* True if the sidecar @service is no longer in the file, and its partner is being deployed. */
+static bool has_left_file(const struct deploy_request *request, const struct service *service)
+{
+    const struct deploy_files *files = &request->files;
+    if (!service->spec.sidecar || !would_prune(request, service) ||
+        has_name(files->unselected, files->unselected_n, service->name))
+        return false;
+    for (size_t i = 0; i < request->services_n; i++)
+        if (str_equal(request->services[i].name, service->spec.network_of))
+            return true;
+    return false;
+}
+
+void prune_left_sidecars(struct store *store, struct deploy_request *request,
+                         struct deploy_reply *reply)
+{
+    cleanup_of(stack) struct stack stack = {0};
+    struct service *services;
+    size_t n;
+    if (request->prune || !request->files.is_whole ||
+        store_find(store, TABLE_STACK, str_or_empty(request->name), &stack) < 0)
+        return;
+    store_list(store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
+    for (size_t i = 0; i < n; i++)
+        request->prune |= has_left_file(request, &services[i]);
+    for (size_t i = 0; i < n && request->prune; i++) {
+        if (!would_prune(request, &services[i]) || has_left_file(request, &services[i]))
+            continue;
+        LIST_ADD(request->keep) = str_copy(services[i].name);
+        if (!prune_spares(store, &services[i]))
+            LIST_ADD(reply->left) = str_copy(services[i].name);
+    }
+    record_free_list(&service_type, services, n);
+}
+
 void prune_amend(struct store *store, struct deploy_request *request, struct deploy_reply *reply)
 {
     cleanup_of(stack) struct stack stack = {0};

@@ -21,4 +21,9 @@ bool prune_spares(struct store *store, const struct service *service);
  * for each service that stays only because a command needs it. */
 void prune_amend(struct store *store, struct deploy_request *request, struct deploy_reply *reply);
 
+/* A sidecar that has left the file goes even without --prune, if its partner is being deployed. If
+ * there is one, make @request prune it and keep all else, which @reply then lists as left. */
+void prune_left_sidecars(struct store *store, struct deploy_request *request,
+                         struct deploy_reply *reply);
+
 #endif

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "cluster/api/api.h"
 #include "store/level.h"
+#include "store/spec/sidecars.h"
 #include "store/store.h"
 
 /* What a list consists of. */
@@ -121,8 +122,8 @@ void stable_order(struct store *store, struct deploy_request *deploy)
         struct service service;
         bool known =
             store_find_service(store, deploy->name, deploy->services[i].name, &service) == 0;
-        stable_order_image_check(&deploy->services[i].spec,
-                                 known && !service.removed ? &service.spec : NULL, level);
+        const bool runs = known && (!service.removed || sidecar_is_leaving(store, &service));
+        stable_order_image_check(&deploy->services[i].spec, runs ? &service.spec : NULL, level);
         struct spec *spec = &deploy->services[i].spec;
         if (level < CONTAINER_NAME_LEVEL) /* it is still an alias in the networks */
             free(steal(&spec->container_name));

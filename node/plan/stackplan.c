@@ -190,12 +190,15 @@ static bool only_gains_description(const struct spec *old, const struct spec *ne
 
 static bool has_changed_sidecar(const struct plan_states *states, const struct service *service)
 {
-    struct sidecars sidecars = sidecars_of(states->after, service);
+    struct service *all;
+    size_t n;
     bool found = false;
-    for (size_t i = 0; i < sidecars.n; i++)
-        found |= spec_needs_sidecar(&service->spec, sidecars.items[i].name) &&
-                 sidecars.items[i].modified_index == service->modified_index;
-    sidecars_release(&sidecars);
+    store_list(states->after, TABLE_SERVICE, BY_STACK_ID, service->stack_id, &all, &n);
+    for (size_t i = 0; i < n; i++)
+        found |=
+            all[i].modified_index == service->modified_index &&
+            (sidecar_has_left(&all[i], service) || spec_needs_sidecar(&service->spec, all[i].name));
+    record_free_list(&service_type, all, n);
     return found;
 }
 

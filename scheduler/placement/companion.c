@@ -6,7 +6,9 @@
 #include "scheduler/storage/slot_volume_node.h"
 #include "store/spec/lifecycle.h"
 #include "store/spec/pre_start.h"
+#include "store/spec/sidecars.h"
 #include "store/task/task_outdated.h"
+#include "store/task/task_serving.h"
 
 bool service_is_companion(const struct service *service)
 {
@@ -33,6 +35,16 @@ static bool is_ended(const struct planner *planner, const struct task *task)
     return false;
 }
 
+/* The revision of @service that belongs beside a task of @revision of @host; 0: none does. */
+static int64_t revision_beside(const struct lookup *lookup, const struct service *service,
+                               const struct service *host, int64_t revision)
+{
+    if (!service->spec.sidecar)
+        return service->revision;
+    return sidecar_revision_beside(service, host, revision, lookup->view->revisions,
+                                   lookup->view->revisions_n);
+}
+
 const struct task *companion_host(const struct planner *planner, const struct service *service,
                                   int64_t slot)
 {
@@ -46,7 +58,8 @@ const struct task *companion_host(const struct planner *planner, const struct se
             (pre_start_is_over(task) || spec_is_standalone(&service->spec) ||
              (service->spec.sidecar &&
               spec_early_sidecar(lookup_spec(lookup, host->service, task), service->name))) &&
-            lookup_node(lookup, task->node_id, &place) && !is_ended(planner, task))
+            lookup_node(lookup, task->node_id, &place) && !is_ended(planner, task) &&
+            revision_beside(lookup, service, host->service, task->revision))
             found = task; /* they are in order of their ids */
     }
     return found;
@@ -76,38 +89,128 @@ static bool is_needed_by(const struct service *companion, const struct service *
            spec_needs_sidecar(&host->spec, companion->name);
 }
 
+/* True if the removed @companion is needed by the revision that the rollout of @host replaces. */
+static bool was_needed(const struct lookup *lookup, const struct service *companion,
+                       const struct service *host)
+{
+    const struct spec *before = sidecar_has_left(companion, host)
+                                    ? lookup_revision(lookup, host, host->stable_revision)
+                                    : NULL;
+    return before && spec_needs_sidecar(before, companion->name);
+}
+
 /* A sidecar that its host needs follows the order of that. */
 static bool can_run_twice(const struct lookup *lookup, const struct service *service, int64_t slot)
 {
     const struct service_tasks *host = find_host(lookup, service);
-    const bool starts_first = service->spec.update.order == ORDER_START_FIRST ||
-                              (host && is_needed_by(service, host->service) &&
-                               host->service->spec.update.order == ORDER_START_FIRST);
+    const bool starts_first =
+        service->spec.update.order == ORDER_START_FIRST ||
+        (host &&
+         (is_needed_by(service, host->service) || was_needed(lookup, service, host->service)) &&
+         host->service->spec.update.order == ORDER_START_FIRST);
     bool writes = false;
     for (size_t i = 0; i < service->spec.mounts_n; i++)
         writes |= !service->spec.mounts[i].read_only;
     return (!writes || starts_first) && !slot_has_data(lookup, service, slot);
 }
 
-bool companions_can_overlap(const struct lookup *lookup, const struct service *host, int64_t slot)
+bool companions_can_overlap(const struct lookup *lookup, const struct service *host, int64_t slot,
+                            bool is_move)
 {
     for (size_t i = 0; i < lookup->companions_n; i++)
-        if (is_needed_by(lookup->companions[i], host) &&
+        if ((is_needed_by(lookup->companions[i], host) ||
+             (is_move && was_needed(lookup, lookup->companions[i], host))) &&
             !can_run_twice(lookup, lookup->companions[i], slot))
             return false;
     return true;
+}
+
+/* True if the revision of @task of @host says which revision the sidecar @service has beside it. A
+ * sidecar that is changed alone has a rollout of its own. */
+static bool is_tied(const struct service *service, const struct service *host,
+                    const struct task *task)
+{
+    const bool is_needed = is_needed_by(service, host);
+    const bool is_changed_alone = service->revision_ms > host->revision_ms && !service->removed;
+    if (!task_is_outdated(host, task))
+        return is_needed && !is_changed_alone;
+    return is_needed || !is_changed_alone || !rollout_is_paused(host);
+}
+
+int64_t companion_revision(const struct planner *planner, const struct service *service,
+                           int64_t slot)
+{
+    const struct task *task = service->spec.sidecar ? companion_host(planner, service, slot) : NULL;
+    const struct service *host = task ? find_host(&planner->lookup, service)->service : NULL;
+    return host && is_tied(service, host, task)
+               ? revision_beside(&planner->lookup, service, host, task->revision)
+               : 0;
+}
+
+/* The task of @host that the sidecar @task is beside, or NULL. */
+static const struct task *host_of(const struct service_tasks *host, const struct task *task)
+{
+    for (size_t i = 0; host && i < host->n; i++)
+        if (host->tasks[i]->id == task->network_task)
+            return host->tasks[i];
+    return NULL;
 }
 
 bool companion_goes_with_host(const struct lookup *lookup, const struct service *service,
                               const struct task *task)
 {
     const struct service_tasks *host = service->spec.sidecar ? find_host(lookup, service) : NULL;
-    if (!host || (rollout_is_paused(host->service) && !is_needed_by(service, host->service)))
-        return false;
-    for (size_t i = 0; i < host->n; i++)
-        if (host->tasks[i]->id == task->network_task)
-            return task_is_outdated(host->service, host->tasks[i]) && task_is_healthy(task);
+    const struct task *own = host_of(host, task);
+    return own && task_is_outdated(host->service, own) && is_tied(service, host->service, own) &&
+           (task_is_healthy(task) ||
+            task->revision == revision_beside(lookup, service, host->service, own->revision));
+}
+
+const struct service *companion_left_partner(const struct lookup *lookup,
+                                             const struct service *service)
+{
+    const struct service_tasks *host = service->spec.sidecar ? find_host(lookup, service) : NULL;
+    bool next_serves = false;
+    if (!host || !lookup->view->keeps_left_sidecars || !sidecar_has_left(service, host->service))
+        return NULL;
+    const struct service *partner = host->service;
+    for (size_t i = 0; i < host->n; i++) {
+        const struct task *task = host->tasks[i];
+        if (task->desired == DESIRED_RUN &&
+            revision_beside(lookup, service, partner, task->revision))
+            return partner;
+        next_serves |= !task_is_outdated(partner, task) && task_works(task);
+    }
+    /* A rollout that is held back fills an empty slot with the revision before it. */
+    const bool may_return =
+        rollout_is_paused(partner) || (!rollout_is_settled(partner->rollout) && !next_serves);
+    return may_return && revision_beside(lookup, service, partner, partner->stable_revision)
+               ? partner
+               : NULL;
+}
+
+bool companion_is_still_wanted(const struct lookup *lookup, const struct service *service,
+                               int64_t slot)
+{
+    const struct service_tasks *host = find_host(lookup, service);
+    for (size_t i = 0; host && i < host->n; i++)
+        if (host->tasks[i]->slot == slot && host->tasks[i]->desired == DESIRED_RUN &&
+            revision_beside(lookup, service, host->service, host->tasks[i]->revision))
+            return true;
     return false;
+}
+
+bool companion_yields(const struct planner *planner, const struct service *service,
+                      const struct task *task)
+{
+    const struct task *other =
+        service->spec.sidecar ? companion_host(planner, service, task->slot) : NULL;
+    if (!other || other->id >= task->network_task)
+        return false;
+    const struct service_tasks *host = find_host(&planner->lookup, service);
+    const struct task *own = host_of(host, task);
+    return !own || own->desired != DESIRED_RUN || is_ended(planner, own) ||
+           (service->removed && !task_is_outdated(host->service, own));
 }
 
 bool companion_is_behind(const struct planner *planner, const struct service *service,

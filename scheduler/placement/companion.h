@@ -5,7 +5,8 @@
  *
  * The task in slot n of a companion is beside the task in slot n of the other one, its host: on its
  * node, from when that one runs until it is to end. It never leaves its node by itself; where its
- * volumes are, its host goes.
+ * volumes are, its host goes. A sidecar runs only beside the hosts whose revision has it
+ * (store/spec/sidecars.h).
  */
 #ifndef WHERRY_SCHEDULER_PLACEMENT_COMPANION_H
 #define WHERRY_SCHEDULER_PLACEMENT_COMPANION_H
@@ -24,6 +25,26 @@ bool service_is_companion(const struct service *service);
 const struct task *companion_host(const struct planner *planner, const struct service *service,
                                   int64_t slot);
 
+/* Return the revision that a new task in @slot of @service must have to match its host, or 0 if the
+ * host does not decide that. */
+int64_t companion_revision(const struct planner *planner, const struct service *service,
+                           int64_t slot);
+
+/* Return the partner of the removed sidecar @service while old tasks of that partner have the
+ * sidecar, or may be started again. Otherwise return NULL. */
+const struct service *companion_left_partner(const struct lookup *lookup,
+                                             const struct service *service);
+
+/* Return true if a host in @slot has the removed sidecar @service, whether it has started or not.
+ */
+bool companion_is_still_wanted(const struct lookup *lookup, const struct service *service,
+                               int64_t slot);
+
+/* Return true if @task is a sidecar that has no place beside its host any more, while an older host
+ * in its slot goes on. */
+bool companion_yields(const struct planner *planner, const struct service *service,
+                      const struct task *task);
+
 /* True when @task may stay beside the task it is with. One that is with none always may. */
 bool companion_stays(const struct lookup *lookup, const struct task *task);
 
@@ -35,11 +56,12 @@ bool companion_is_behind(const struct planner *planner, const struct service *se
                          const struct task *task);
 
 /* Return false if a second task in @slot of @host could not become ready, because it needs a
- * sidecar that cannot run twice. */
-bool companions_can_overlap(const struct lookup *lookup, const struct service *host, int64_t slot);
+ * sidecar that cannot run twice. With @is_move, it has the same revision as the first. */
+bool companions_can_overlap(const struct lookup *lookup, const struct service *host, int64_t slot,
+                            bool is_move);
 
-/* Return true if @task is a working sidecar beside a task that an update is going to replace.
- * Replacing it sooner would interrupt that one. */
+/* Return true if @task is a sidecar that stays until an update replaces its host. Replacing it
+ * sooner would interrupt that one. */
 bool companion_goes_with_host(const struct lookup *lookup, const struct service *service,
                               const struct task *task);
 

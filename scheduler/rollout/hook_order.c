@@ -48,8 +48,9 @@ static bool is_coming(struct planner *planner, const struct service_tasks *tasks
     }
     if (wanted == 0 && mode_is_global(service->spec.mode) && service->rollout == ROLLOUT_NONE)
         return has_node(planner->view, &service->spec);
-    return !rollout_is_settled(service->rollout) || ready < wanted ||
-           (ready == 0 && !mode_is_global(service->spec.mode) && service->spec.replicas > 0);
+    if (!mode_is_global(service->spec.mode)) /* ordered replicas get their tasks one by one */
+        wanted = MAX(wanted, service->spec.replicas);
+    return !rollout_is_settled(service->rollout) || ready < wanted;
 }
 
 static bool waits_for_stack(struct planner *planner, const struct service *hook,

@@ -61,9 +61,10 @@ static int64_t last_good_revision(const struct slots *slots, const struct slot *
 int64_t replace_revision(const struct slots *slots, const struct slot *slot)
 {
     const struct service *service = slots_service(slots);
-    if (!slots->held_back || !slots->planner->view->starts_old_revisions)
+    const int64_t of_host = companion_revision(slots->planner, service, slot->id);
+    if (!(slots->held_back || of_host) || !slots->planner->view->starts_old_revisions)
         return service->revision;
-    const int64_t revision = last_good_revision(slots, slot);
+    const int64_t revision = of_host ?: last_good_revision(slots, slot);
     const struct spec *spec = lookup_revision(&slots->planner->lookup, service, revision);
     /* Its slots must be the same ones. */
     const bool fits = spec && spec->mode == service->spec.mode &&
@@ -117,7 +118,7 @@ static bool starts_first(const struct planner *planner, const struct service *se
 {
     const struct update_policy *policy = rollout_policy(service);
     if (!can_overlap(&planner->lookup, service, old->slot) ||
-        !companions_can_overlap(&planner->lookup, service, old->slot))
+        !companions_can_overlap(&planner->lookup, service, old->slot, revision == old->revision))
         return false;
     if (cause == REPLACE_MOVE &&
         (!task_is_healthy(old) || !quota_fits_twice(planner->view, service->id)))
@@ -255,7 +256,7 @@ static bool are_sidecars_ready(const struct slots *slots, const struct task *suc
     const struct lookup *lookup = &slots->planner->lookup;
     for (size_t i = 0; i < lookup->companions_n; i++) {
         const struct service *row = lookup->companions[i];
-        if (!row->spec.sidecar || row->removed || !companion_is_with(row, slots_service(slots)))
+        if (!row->spec.sidecar || !companion_is_with(row, slots_service(slots)))
             continue;
         const struct service_tasks *sidecar = lookup_service(lookup, row, row->name);
         const struct task *before = find_beside(sidecar, old);
@@ -523,6 +524,8 @@ static bool retire(struct slots *slots, const struct slot *slot)
         if (stop_order_holds(planner, service, task))
             return false;
         planner_end(planner, service, task, "service stopped");
+    } else if (service->removed) {
+        planner_end(planner, service, task, "service removed");
     } else if (ordered_holds_surplus(slots, task) || serves_for_remaining(slots, task)) {
         return false;
     } else if (!slots_are_nodes(slots) || task->slot != task->node_id) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/rollout/update.h"
 
+#include "scheduler/placement/companion.h"
 #include "scheduler/rollout/depends.h"
 #include "scheduler/rollout/replace_task.h"
 #include "scheduler/rollout/supervise.h"
@@ -89,6 +90,10 @@ static void survey_held(struct slots *slots, struct progress *progress, struct s
         outdated &&
         (replace_must_finish(slots->planner, slots_service(slots), slot->task, REPLACE_UPDATE) ||
          replace_awaited_migration(slots, slot));
+    /* The rollout of its host has the deadline. */
+    progress->tally.migrating |=
+        outdated &&
+        companion_goes_with_host(&slots->planner->lookup, slots_service(slots), slot->task);
     if (slot->successor || slot->held) {
         const struct task *next = slot->successor ? slot->successor : slot->held;
         progress->tally.moving++;

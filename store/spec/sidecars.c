@@ -2,6 +2,8 @@
 #include "store/spec/sidecars.h"
 
 #include "base/base.h"
+#include "store/level.h"
+#include "store/spec/lifecycle.h"
 #include "store/store.h"
 
 bool sidecar_is_of(const struct service *service, const struct service *partner)
@@ -49,4 +51,52 @@ int64_t sidecar_revision_with(struct store *store, const struct service *sidecar
             found = rows[i].revision;
     record_free_list(&revision_type, rows, n);
     return found;
+}
+
+bool sidecar_has_left(const struct service *sidecar, const struct service *partner)
+{
+    return sidecar->spec.sidecar && sidecar->removed && !partner->removed &&
+           sidecar->stack_id == partner->stack_id &&
+           str_equal(sidecar->spec.network_of, partner->name) &&
+           !spec_needs_sidecar(&partner->spec, sidecar->name);
+}
+
+bool sidecar_is_leaving(struct store *store, const struct service *service)
+{
+    cleanup_of(service) struct service partner = {0};
+    return service->removed && service->spec.sidecar && store_level(store) >= POD_LEVEL &&
+           store_find_service(store, service->stack, service->spec.network_of, &partner) == 0 &&
+           sidecar_has_left(service, &partner);
+}
+
+/* True if @sidecar existed when @then, a revision of @partner, was replaced. */
+static bool was_beside(const struct service *sidecar, const struct service *partner,
+                       const struct revision *then, const struct revision *rows, size_t n)
+{
+    if (sidecar->removed && sidecar->modified_index < then->created_index)
+        return false;
+    if (spec_needs_sidecar(&then->spec, sidecar->name))
+        return true;
+    /* One that was needed before and after had left the file, and is back in its old row. */
+    for (size_t i = 0; i < n && spec_needs_sidecar(&partner->spec, sidecar->name); i++)
+        if (rows[i].service_id == partner->id && rows[i].revision < then->revision &&
+            spec_needs_sidecar(&rows[i].spec, sidecar->name))
+            return false;
+    return sidecar->id < then->id;
+}
+
+int64_t sidecar_revision_beside(const struct service *sidecar, const struct service *partner,
+                                int64_t revision, const struct revision *rows, size_t n)
+{
+    const struct revision *then = NULL;
+    int64_t found = sidecar->revision;
+    for (size_t i = 0; i < n && !then && revision != partner->revision; i++)
+        if (rows[i].service_id == partner->id && rows[i].revision == revision)
+            then = &rows[i];
+    if (!then)
+        return sidecar->removed ? 0 : found;
+    for (size_t i = 0; i < n; i++)
+        if (rows[i].service_id == sidecar->id && rows[i].id > then->id && rows[i].revision < found)
+            found = rows[i].revision;
+    return was_beside(sidecar, partner, then, rows, n) ? found : 0;
 }

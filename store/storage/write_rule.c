@@ -154,12 +154,27 @@ bool write_rule_is_heir(const struct service *service, const char *name)
     return false;
 }
 
+/* Returns true if @other is a removed sidecar that goes on until @claim's pod has replaced its own.
+ * A service that is new, and no container of a manifest, may wait for that. */
+static bool outlasts_start(const struct write_claim *claim, const struct write_claim *other)
+{
+    const struct spec *spec = claim->spec;
+    const char *partner = other->spec->network_of;
+    if (!other->service->removed || !other->spec->sidecar || other->task->desired != DESIRED_RUN ||
+        !str_equal(claim->task->stack, other->task->stack))
+        return false;
+    return str_equal(claim->task->service, partner) ||
+           (spec->sidecar && str_equal(spec->network_of, partner) &&
+            (claim->service->created_index < other->service->modified_index ||
+             *str_or_empty(spec->lifecycle.pod.namespace)));
+}
+
 static void check_other_service(struct volume_finder volumes, const struct datasets *data,
                                 const struct write_claim *claim, const struct write_claim *other,
                                 struct write_answer *answer)
 {
     const struct task *task = claim->task, *theirs = other->task;
-    if (theirs->service_id == task->service_id ||
+    if (theirs->service_id == task->service_id || outlasts_start(claim, other) ||
         (theirs->node_id != task->node_id && !datasets_have_shared(data)))
         return;
     cleanup_free char *storage = storage_written_by_both(volumes, claim->spec, other->spec);

@@ -255,7 +255,7 @@ static void order_sidecars(struct workload *w)
         steps += c->role == ROLE_INIT;
         if (c->role != ROLE_SIDECAR)
             continue;
-        if (!w->pod->is_loose && kube_peek(c->service, "x-wherry.readiness"))
+        if (!w->pod->is_loose)
             kube_add_text(k, kube_put_list(k, main, "x-wherry.ready-with", NULL), c->spec,
                           c->service_name);
         if (!c->is_early)

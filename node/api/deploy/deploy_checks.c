@@ -154,6 +154,7 @@ static int take_findings(struct deploying *w, struct err *err)
 static int spare_one_offs(struct deploying *w, struct err *err)
 {
     (void)err;
+    prune_left_sidecars(store_of(w), &w->request, &w->reply);
     prune_amend(store_of(w), &w->request, &w->reply);
     return 0;
 }

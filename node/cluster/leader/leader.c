@@ -19,6 +19,7 @@
 #include "store/offsite/restored_cluster.h"
 #include "store/quota/quota_demand.h"
 #include "store/quota/room_to_move_task.h"
+#include "store/spec/sidecars.h"
 #include "store/task/run_once.h"
 
 struct leader {
@@ -112,6 +113,7 @@ void view_read(struct store *store, int64_t now_ms, struct view *ret_view)
     view.paths_reported = store_level(store) >= HOST_PATH_LEVEL;
     view.upgrading = store_level(store) < SLOT_DATA_LEVEL;
     view.starts_old_revisions = store_level(store) >= OLD_REVISION_LEVEL;
+    view.keeps_left_sidecars = store_level(store) >= POD_LEVEL;
     view.marks_optional_moves = store_level(store) >= OPTIONAL_MOVE_LEVEL;
     read_quota_caps(store, &view);
     view.quota_rooms = quota_rooms_read(store, &view.quota_rooms_n);

@@ -26,6 +26,7 @@
 #include "runtime/container/lifecycle/update.h"
 #include "runtime/net/netns.h"
 #include "store/level.h"
+#include "store/spec/sidecars.h"
 #include "store/task/run_once.h"
 #include "store/task/task_kept_stopped.h"
 #include "store/task/task_serving.h"
@@ -947,7 +948,8 @@ static int64_t drain_ms(const struct agent *a)
     cleanup_of(service) struct service service = {0};
     if (!may_have_requests(a) ||
         store_get(a->view.daemon->store, TABLE_SERVICE, a->view.task.service_id, &service) < 0 ||
-        service.removed || (service.stopped && a->view.spec.drain_ms > 0))
+        (service.removed && !sidecar_is_leaving(a->view.daemon->store, &service)) ||
+        (service.stopped && a->view.spec.drain_ms > 0))
         return 0;
     if (a->view.task.desired == DESIRED_END)
         return DRAIN_ASK_NODES;

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/task/agent/agent_view.h"
@@ -11,6 +12,8 @@
 #include "node/task/gates/init_gate.h"
 #include "node/task/reconcile.h"
 #include "store/spec/lifecycle.h"
+#include "store/spec/sidecars.h"
+#include "store/task/task_serving.h"
 
 struct sidecar_gate {
     int64_t next_step; /* in the phase START: the init container that comes next */
@@ -18,7 +21,7 @@ struct sidecar_gate {
     int place; /* the last sidecar_gate_place(), for when its host is gone */
 };
 
-static const struct sidecar_gate *sidecars_of(const struct agent_view *a)
+static const struct sidecar_gate *state_of(const struct agent_view *a)
 {
     return gate_state(a, &sidecar_gate);
 }
@@ -28,14 +31,16 @@ int sidecar_gate_place(const struct agent_view *a)
     const struct agent_view *host =
         a->spec.sidecar && !agent_joins_processes(a) ? agent_host(a) : NULL;
     if (!host)
-        return sidecars_of(a)->place;
+        return state_of(a)->place;
     const struct early_sidecar *early = spec_early_sidecar(&host->spec, a->task.service);
     return early ? (int)(early - host->spec.lifecycle.early_sidecars) + 1 : 0;
 }
 
+/* A program that exits at once is running for a moment too. */
 static bool is_ready(const struct agent_view *a)
 {
-    return a->health->status == HEALTH_NONE || a->health->status == HEALTH_HEALTHY;
+    return a->health->status == HEALTH_HEALTHY ||
+           (a->health->status == HEALTH_NONE && clock_boot_ms() - a->started_ms >= TASK_STEADY_MS);
 }
 
 static bool has_started(const struct agent_view *a)
@@ -50,8 +55,9 @@ static bool is_expected(const struct agent_view *host, const char *name)
     struct store *store = host->daemon->store;
     cleanup_of(service) struct service sidecar = {0};
     cleanup_of(spec) struct spec spec = {0};
-    return store_find_service(store, host->task.stack, name, &sidecar) == 0 && !sidecar.removed &&
-           !sidecar.stopped && str_equal(sidecar.spec.network_of, host->task.service) &&
+    return store_find_service(store, host->task.stack, name, &sidecar) == 0 &&
+           (!sidecar.removed || sidecar_is_leaving(store, &sidecar)) && !sidecar.stopped &&
+           str_equal(sidecar.spec.network_of, host->task.service) &&
            store_task_spec(store, &host->task, &spec) == 0 && spec_needs_sidecar(&spec, name);
 }
 
@@ -76,6 +82,16 @@ const char *sidecar_gate_find_unready(const struct agent_view *a)
     return NULL;
 }
 
+bool sidecar_gate_has_healthy(const struct agent_view *host)
+{
+    for (const struct agent_view *a = reconcile_agents(host->daemon->task->reconcile); a;
+         a = a->next)
+        if (a->task.network_task == host->task_id && a->health->status == HEALTH_HEALTHY &&
+            spec_needs_sidecar(&host->spec, a->task.service))
+            return true;
+    return false;
+}
+
 /* --- the gate --------------------------------------------------------------------------------- */
 
 static bool comes_before(const struct early_sidecar *early, int64_t step)
@@ -87,7 +103,7 @@ static bool comes_before(const struct early_sidecar *early, int64_t step)
 static struct ruling wait_for_first(const struct agent_view *host, size_t n)
 {
     const struct early_sidecar *list = host->spec.lifecycle.early_sidecars;
-    for (size_t i = 0; i < n && comes_before(&list[i], sidecars_of(host)->next_step); i++)
+    for (size_t i = 0; i < n && comes_before(&list[i], state_of(host)->next_step); i++)
         if (awaits(host, list[i].service, has_started))
             return ruling_of(GATE_WAIT, REASON_WAITING_FOR_DEPENDENCY,
                              "waits for the sidecar %s to start", list[i].service);
@@ -100,8 +116,8 @@ static struct ruling check_turn(const struct agent_view *host, size_t at)
     const bool has_run = agent_is_running(host) || host->phase == AGENT_DELAY;
     if (host->has_netns && has_run && comes_before(early, host->step))
         return RULING_GO;
-    if (host->phase == AGENT_START && sidecars_of(host)->knows_next_step &&
-        comes_before(early, sidecars_of(host)->next_step))
+    if (host->phase == AGENT_START && state_of(host)->knows_next_step &&
+        comes_before(early, state_of(host)->next_step))
         return wait_for_first(host, at);
     return ruling_of(GATE_WAIT, REASON_WAITING_FOR_DEPENDENCY,
                      "waits for its turn in the start of %s", host->task.service);

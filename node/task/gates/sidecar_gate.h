@@ -27,4 +27,7 @@ int sidecar_gate_place(const struct agent_view *a);
  * healthy. Returns NULL if there is none. The name is borrowed. */
 const char *sidecar_gate_find_unready(const struct agent_view *a);
 
+/* Return true if a sidecar that @host needs has passed a health check. */
+bool sidecar_gate_has_healthy(const struct agent_view *host);
+
 #endif

@@ -24,6 +24,7 @@
 #include "node/task/health/health_log.h"
 #include "node/task/health/image_healthcheck.h"
 #include "node/task/health/liveness.h"
+#include "node/task/health/track_listening_ports.h"
 #include "node/task/reconcile.h"
 
 #include <sys/param.h>
@@ -276,7 +277,13 @@ static void on_passed(struct health *h)
         agent_on_checked(h->agent, REASON_HEALTH_CHECK_PENDING, text);
         return;
     }
-    h->view.status = HEALTH_HEALTHY;
+    /* If no container has a check, the task is judged by its ports like any other. */
+    const bool is_checked = health_is_checked(&h->view.check) ||
+                            health_is_checked(&h->of->spec.startup) ||
+                            sidecar_gate_has_healthy(h->of);
+    h->view.status = is_checked ? HEALTH_HEALTHY : HEALTH_NONE;
+    if (!is_checked)
+        listening_poll_soon(h);
     agent_problem_on_health(h->problem, NULL);
     agent_on_checked(h->agent, REASON_NONE, NULL);
 }

@@ -361,19 +361,23 @@ static int check_numbering(const struct service *service, const struct spec *spe
                    object, spec->stateful.first, old->first);
 }
 
-/* True when the deploy replaces a sidecar without which the tasks of @spec do not work. */
-static bool replaces_needed_sidecar(const struct deploy *deploy, const struct spec *spec)
+static struct pod_update pod_update_of(const struct deploy *deploy, const struct service *service,
+                                       const struct spec *spec)
 {
-    if (spec->lifecycle.early_sidecars_n + spec->lifecycle.ready_with_n == 0)
-        return false;
-    for (size_t i = 0; i < deploy->change->services_n; i++) {
-        const struct deploy_service *given = &deploy->change->services[i];
-        if (spec_needs_sidecar(spec, given->name) &&
-            (deploy->places[i] == NOT_THERE ||
-             spec_replaces(&deploy->services[deploy->places[i]].spec, &given->spec)))
-            return true;
-    }
-    return false;
+    return (struct pod_update){.apply = deploy->apply,
+                               .change = deploy->change,
+                               .stored = deploy->services,
+                               .stored_n = deploy->old_n,
+                               .partner = service,
+                               .next = spec};
+}
+
+/* True when the deploy adds, removes or replaces a needed sidecar of @service, which gets @spec. */
+static bool replaces_needed_sidecar(const struct deploy *deploy, const struct service *service,
+                                    const struct spec *spec)
+{
+    const struct pod_update pod = pod_update_of(deploy, service, spec);
+    return pod_update_replaces(&pod);
 }
 
 /* Service @at of the change. */
@@ -415,9 +419,12 @@ static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
             service->spec.restarts + (renews || volume_remounts_affect(&deploy->remounts, &spec) ||
                                       service_has_replaced_storage(deploy->apply, service));
         spec.restarts += deploy->hooked ? given->spec.restarts : 0;
-        spec.restarts +=
-            (replaces_needed_sidecar(deploy, &spec) || deploy->retried[deploy->places[at]]) &&
-            !spec_replaces(&service->spec, &spec);
+        const struct pod_update pod = pod_update_of(deploy, service, &spec);
+        const bool is_retried = deploy->retried[deploy->places[at]];
+        const bool restarts_all = is_retried || spec.restarts != service->spec.restarts;
+        spec.restarts += (replaces_needed_sidecar(deploy, service, &spec) || is_retried) &&
+                         !spec_replaces(&service->spec, &spec);
+        spec.restarts = pod_update_restarts(&pod, restarts_all);
         deploy->renewed[service - deploy->services] =
             service->removed || spec_change_at(store_level(deploy->apply->store), &service->spec,
                                                &spec) == SPEC_REPLACE;

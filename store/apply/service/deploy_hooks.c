@@ -2,8 +2,10 @@
 #include "store/apply/service/deploy_hooks.h"
 
 #include "base/base.h"
+#include "store/apply/service/apply_sidecars.h"
 #include "store/level.h"
 #include "store/spec/lifecycle.h"
+#include "store/spec/sidecars.h"
 #include "store/spec/spec_change.h"
 #include "store/task/task_serving.h"
 
@@ -290,7 +292,11 @@ struct deploy_service *deploy_hooks_order(struct apply *apply,
     r.is_install = is_install(&r);
     list_entries(&r, services);
     for (struct entry *e = entries; e < entries + r.n; e++) {
+        const struct pod_update pod = {apply, change, stored, n, e->old, e->spec};
         e->change = change_of(&r, e);
+        /* No entry stands for a sidecar that is removed. */
+        if (e->old && store_level(apply->store) >= POD_LEVEL && pod_update_replaces(&pod))
+            e->change = SPEC_REPLACE;
         changes |= e->change > SPEC_SCALED;
     }
     if (changes)

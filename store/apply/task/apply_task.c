@@ -10,6 +10,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/level.h"
+#include "store/spec/sidecars.h"
 #include "store/storage/write_rule.h"
 #include "store/task/run_once.h"
 #include "store/task/task_layer.h"
@@ -21,10 +22,10 @@ char *task_title(const struct task *task)
 
 /* --- create -------------------------------------------------------------------------------- */
 
-static int check_service(const struct service *service, const struct change_task_create *change,
-                         struct err *err)
+static int check_service(struct apply *apply, const struct service *service,
+                         const struct change_task_create *change, struct err *err)
 {
-    if (service->removed)
+    if (service->removed && !sidecar_is_leaving(apply->store, service))
         return err_set(err, ERR_CONFLICT, "service %s.%s is being removed", service->stack,
                        service->name);
     if (service->stopped && !spec_is_standalone(&service->spec))
@@ -39,7 +40,7 @@ static int check_service(const struct service *service, const struct change_task
     bool fits = mode_is_global(service->spec.mode)
                     ? change->slot == change->node_id
                     : change->slot >= 1 && change->slot <= service->spec.replicas;
-    if (!fits)
+    if (!fits && !service->removed) /* that has the slots of its partner: see check_host() */
         return err_set(err, ERR_INVALID, "service %s.%s has no replica number %" PRId64,
                        service->stack, service->name, change->slot);
     return 0;
@@ -290,7 +291,7 @@ int apply_task_create(struct apply *apply, const struct change_task_create *chan
     cleanup_of(service) struct service service = {0};
     cleanup_of(node) struct node node = {0};
     if (apply_get(apply, TABLE_SERVICE, change->service_id, &service, err) < 0 ||
-        check_service(&service, change, err) < 0 ||
+        check_service(apply, &service, change, err) < 0 ||
         take_revision(apply, &service, change->revision, err) < 0 ||
         check_run(apply, &service, change->job_id, err) < 0 ||
         check_host(apply, &service, change, err) < 0 ||

@@ -233,6 +233,17 @@ STAGED_RUN(manifests_run_no_hook_at_a_rollback)
     succeeds(N1, "status");
 }
 
+STAGED_RUN(manifests_run_a_post_hook_when_all_ordered_replicas_are_ready)
+{
+    form_cluster_of(1);
+    add_pod("StatefulSet", "db", "replicas: 3", "", CONTAINER("db", 1, 4000, .keys = READY));
+    add_job("seed", "post-install", 0, 0, CONTAINER("seed", 1, .does = "once"));
+    write_file();
+    succeeds(N1, DEPLOY " -d");
+    within(60, lines(str_or_empty(starts.data), "seed:1"));
+    expect(serving("db") == 3);
+}
+
 STAGED_RUN(manifests_run_a_hook_that_their_pods_wait_for)
 {
     form_cluster_of(1);
