@@ -104,6 +104,7 @@ struct err;
     X(FILE_CONFLICT, "file_conflict")                                                              \
     X(PROTECTION_LOST, "protection_lost")                                                          \
     X(LFS_POINTER, "lfs_pointer")                                                                  \
+    X(STACK_CHANGED, "stack_changed")                                                              \
     X(PROJECT_MOVED, "project_moved")                                                              \
     X(NOTHING_NEW, "nothing_new")                                                                  \
     X(NOT_OWNER, "not_owner")                                                                      \

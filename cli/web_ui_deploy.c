@@ -187,6 +187,7 @@ static int run_command(const struct program *program, const struct pasted_order 
 static int run_update(struct cli *cli, const struct pasted_order *order, struct err *err)
 {
     struct program program = *cli->program;
+    program.planned_index = order->request.planned_index;
     if (stored_update_new(order, &program.update, err) < 0)
         return err->code;
     cli->exit_status = run_command(&program, order, order->request.stack, &(struct arg_texts){0});
@@ -220,6 +221,7 @@ static int run_pasted(struct cli *cli, const void *options, int words_n, char **
     /* Manifests hold secrets, so their translation is stored instead, as from the command line. */
     if (!listed)
         encode_source(r, &source);
+    program.planned_index = r->planned_index;
     program.source = (struct bytes){(unsigned char *)source.data, source.len};
     cli->exit_status = run_command(&program, &order, stack, &manifests);
     return 0;

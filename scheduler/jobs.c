@@ -400,7 +400,8 @@ static void begin_next(struct planner *planner, const struct service_tasks *task
         summary->puts_off_update)
         return;
     cancel_all(planner, service, "replaced by a new revision");
-    planner_job_start(planner, service, 0, last ? "updated" : "deployed");
+    if (!service->withdrawn)
+        planner_job_start(planner, service, 0, last ? "updated" : "deployed");
 }
 
 static bool is_known(const struct job_run *const *runs, size_t n, int64_t job_id)

@@ -16,6 +16,7 @@
 #ifndef WHERRY_STORE_CHANGE_H
 #define WHERRY_STORE_CHANGE_H
 
+#include "store/deploy/deploy_record.h"
 #include "store/git/git_source.h"
 #include "store/model.h"
 #include "store/network/egress_policy.h"
@@ -159,6 +160,8 @@ struct change_cluster_set {
     int64_t log_history_bytes FIELD(.since = 11);  /* likewise */
     bool set_require_post FIELD(.since = 11);
     bool require_post FIELD(.since = 11);
+    bool set_safe_deploys FIELD(.since = 12);
+    bool safe_deploys FIELD(.since = 12);
 } RECORD(change_cluster_set);
 
 /* A machine joins. Refused (ERR_EXISTS) when a member has its name or key, (ERR_DENIED) when no
@@ -255,6 +258,24 @@ struct deploy_service {
     struct spec spec;
 } RECORD(deploy_service);
 
+/* The revision that a rollback has copied for one service. */
+struct restored_revision {
+    char *service;
+    int64_t revision; /* 0: the service was removed since, and its revisions with it */
+} RECORD(restored_revision);
+
+/* What makes a deploy a rollback (store/deploy/rollback.h). */
+struct deploy_rollback {
+    bool on;
+    int64_t
+        restores;  /* the number of the deploy that it returns to; 0: only some services go back */
+    char *message; /* CAUSE_MANUAL, or the failure that it answers */
+    struct restored_revision *revisions;
+    size_t revisions_n;
+    char **withdrawn; /* the services that get service.withdrawn */
+    size_t withdrawn_n;
+} RECORD(deploy_rollback);
+
 /* A whole Compose project at once. Refused (ERR_CONFLICT) unless the stack's revision is
  * @expected_revision (0: it must not exist), (ERR_EXISTS) when the stack came from another project
  * and @adopt is not set. Services that are not named stay unless @prune. Result id: the stack's. */
@@ -282,6 +303,9 @@ struct change_stack_deploy {
     struct sealed_project stored FIELD(.since = 10); /* like @source */
     struct stack_inputs inputs FIELD(.since = 11);   /* replace the stack's, if they are known */
     bool by_tenant FIELD(.since = 11);               /* its token is limited to stacks */
+    struct deploy_rollback rollback FIELD(.since = 12);
+    bool is_edit FIELD(.since = 12);   /* the web UI has changed the stored files */
+    bool is_atomic FIELD(.since = 12); /* as in struct deploy_record */
 } RECORD(change_stack_deploy);
 
 /* All services of the stack are marked removed; the stack goes with the last task. Volumes stay. */
@@ -441,6 +465,13 @@ struct project_key {
     struct sealed key;
 } RECORD(project_key);
 
+/* The key of the files of a recorded deploy, sealed again. */
+struct record_key {
+    int64_t record_id;
+    int64_t expected_index; /* modified_index of the row it was in */
+    struct sealed key;
+} RECORD(record_key);
+
 /* The cluster key is made, replaced (its generation is the next one) or locked or unlocked. Refused
  * (ERR_CONFLICT) unless the keys' revision is @expected_revision; that of @keys is given by apply.
  * A new key comes with all that was sealed by the one before: also refused (ERR_CONFLICT) when the
@@ -463,6 +494,8 @@ struct change_key_set {
     size_t git_sources_n;
     struct offsite_resealed *targets FIELD(.since = 10);
     size_t targets_n;
+    struct record_key *records FIELD(.since = 12); /* as @projects */
+    size_t records_n;
 } RECORD(change_key_set);
 
 /* A new CA takes over; the one before stays beside it. Refused (ERR_CONFLICT) as above, or while an
@@ -504,6 +537,8 @@ struct change_service_stop {
     char *service;
     bool start;
     enum stop_cause cause FIELD(.since = 11);
+    char **others FIELD(.since = 12); /* more services of @stack */
+    size_t others_n;
 } RECORD(change_service_stop);
 
 /* The spec of an earlier revision becomes a new revision of the service. Refused (ERR_NOTFOUND)
@@ -520,6 +555,8 @@ struct change_service_rollback {
 struct change_service_restart {
     char *stack;
     char *service;
+    char **others FIELD(.since = 12); /* more services of @stack */
+    size_t others_n;
 } RECORD(change_service_restart);
 
 /* One service of a stack is marked removed; the stack goes with its last one. */

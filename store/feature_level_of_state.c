@@ -44,6 +44,9 @@ const struct schema_addition schema_additions[] = {
          " record BLOB NOT NULL)"},
     {11, "CREATE TABLE kept_name(id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE,"
          " record BLOB NOT NULL)"},
+    {12, "CREATE TABLE deploy_record(id INTEGER PRIMARY KEY, stack_id INTEGER NOT NULL,"
+         " record BLOB NOT NULL)"},
+    {12, "CREATE INDEX deploy_record_stack ON deploy_record(stack_id)"},
     {0},
 };
 

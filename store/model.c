@@ -14,11 +14,14 @@ bool task_is_terminal(enum task_state state)
     return state >= TASK_COMPLETE;
 }
 
+bool cause_is_rollback(const char *cause)
+{
+    return cause && str_starts(cause, CAUSE_ROLLED_BACK);
+}
+
 int64_t cause_rollback_target(const char *cause)
 {
-    return cause && str_starts(cause, CAUSE_ROLLED_BACK)
-               ? strtoll(cause + strlen(CAUSE_ROLLED_BACK), NULL, 10)
-               : 0;
+    return cause_is_rollback(cause) ? strtoll(cause + strlen(CAUSE_ROLLED_BACK), NULL, 10) : 0;
 }
 
 bool rollout_is_settled(enum rollout_state rollout)

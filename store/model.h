@@ -109,6 +109,7 @@ struct cluster {
     bool require_post FIELD(.since = 11);           /* the HTTP API refuses changes by GET */
     struct outside_use *outside FIELD(.since = 12); /* the parts of @pool that networks avoid */
     size_t outside_n;
+    bool safe_deploys FIELD(.since = 12); /* see node/plan/safe_defaults.h */
     /* How often it was recovered from a lost quorum. */
     int64_t epoch;
     int64_t created_ms;
@@ -135,6 +136,7 @@ struct stack {
     char *name;
     char *project;    /* identity of the project it came from */
     int64_t revision; /* counts deploys; a deploy names the one it was planned from */
+    /* From feature level 12, the records of its deploys have these two instead. */
     struct bytes source FIELD(.since = 9); /* what the web page deployed, to edit it again */
     struct sealed_project stored FIELD(.since = 10);
     bool by_deployer FIELD(.since = 10); /* a deployer has deployed it (egress.h) */
@@ -175,7 +177,11 @@ struct name_address {
 /* The cause of a revision that a deploy made. Stored and compared too. */
 #define CAUSE_DEPLOYED "deployed"
 
-/* That of a rollback, which is followed by the number of the revision that it copied. */
+/* That of a restart, and how that of a restart with another service begins. */
+#define CAUSE_RESTARTED "restarted"
+
+/* That of a rollback, which is followed by the number of the revision that it copied, or by
+ * "deploy" and a number if the service has been removed since. */
 #define CAUSE_ROLLED_BACK "rolled back to "
 
 /* A slot whose task was stopped with `docker stop`. */
@@ -256,6 +262,8 @@ struct service {
     bool eth_names FIELD(.since = 12);
     char **heirs FIELD(.since = 12); /* see store/apply/storage/heir.h */
     size_t heirs_n;
+    /* Its deploy was undone, so it gets no new task or run until it is deployed or restarted. */
+    bool withdrawn FIELD(.since = 12);
 } RECORD(service);
 
 enum {
@@ -796,6 +804,9 @@ bool task_is_terminal(enum task_state state);
 
 /* The revision that a rollback with this @cause has copied, or 0 for any other cause. */
 int64_t cause_rollback_target(const char *cause);
+
+/* True if @cause is that of a rollback, even if it has copied no revision of the service. */
+bool cause_is_rollback(const char *cause);
 
 /* True when no rollout is under way or paused in this state. */
 bool rollout_is_settled(enum rollout_state rollout);

@@ -51,6 +51,7 @@ enum table {
     TABLE_GIT_SOURCE,
     TABLE_GIT_STACK,
     TABLE_KEPT_NAME,
+    TABLE_DEPLOY_RECORD,
     TABLE_MAX
 };
 
@@ -62,7 +63,7 @@ _Static_assert(TABLE_MAX < 64, "a set of tables must fit in 64 bits");
 /* Searched columns besides id and name. */
 enum column {
     BY_NONE,       /* all rows */
-    BY_STACK_ID,   /* services, networks, volumes */
+    BY_STACK_ID,   /* services, networks, volumes, records of deploys */
     BY_SERVICE_ID, /* tasks, revisions, runs of jobs */
     BY_NODE_ID,    /* tasks */
 };
@@ -153,7 +154,7 @@ void store_watch(struct store *store, store_watch_cb cb, void *arg);
 void store_snapshot(struct store *store, struct buf *out);
 
 /* Another store with the same state to try changes on, but for what is in configs and secrets. It
- * has no request ids and no events. */
+ * has no request ids, no events and no records of deploys. */
 struct store *store_copy(struct store *store);
 
 /* Replace the whole state by what store_snapshot() gave, here or on another member. ERR_CORRUPT

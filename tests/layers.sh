@@ -15,10 +15,10 @@ while IFS='|' read -r folder _ list; do
     may[$folder]=$list
     place[$folder]=${#may[@]}
 done <<'END'
-cli                        | the binary: runs a command, or the daemon                  | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/storage/locate_task_data store/storage/replica_volume_location store/storage/storage store/storage/host_path store/spec/options store/spec/swarm_template store/network/host_ports store/spec/pre_start store/spec/sidecars store/spec/lifecycle store/task/run_once store/storage/per_replica_volumes store/replication/replication_text store/network/route store/network/service_names store/network/task_network store/network/cluster_network store/spec/autoscale_check store/secret/secret_variable store/spec/docker_access store/network/encryption store/node/node_labels store/quota/stack_quota base
+cli                        | the binary: runs a command, or the daemon                  | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/spec/one_off store/storage/locate_task_data store/storage/replica_volume_location store/storage/storage store/storage/host_path store/spec/options store/spec/swarm_template store/network/host_ports store/spec/pre_start store/spec/sidecars store/spec/lifecycle store/task/run_once store/storage/per_replica_volumes store/replication/replication_text store/network/route store/network/service_names store/network/task_network store/network/cluster_network store/spec/autoscale_check store/secret/secret_variable store/spec/docker_access store/network/encryption store/node/node_labels store/quota/stack_quota base
 cli/os                     | builds and seeds the OS image; its slots on nodes          | cli store/level store/feature_level_of_state store/node/node_os_image
 cli/machine                | checks, installs, upgrades and wipes machines; bundles     | cli
-cli/template               | writes Compose projects from catalogs of templates         | cli store/spec/privilege store/offsite/database_backup_advice store/offsite/detect_database
+cli/template               | writes Compose projects, from catalogs or earlier deploys  | cli store/spec/privilege store/offsite/database_backup_advice store/offsite/detect_database
 cli/git                    | commands about git sources, and the child that runs git    | cli store/git/git_source
 cli/push                   | sends local images to the cluster                          | cli
 cli/import                 | takes over what runs in Docker                             | cli store/network/network_gateway
@@ -28,6 +28,7 @@ cli/ingress                | commands about sites and their certificates        
 cli/resource               | commands about images, volumes, networks and secrets       | cli
 cli/container              | commands about containers                                  | cli
 cli/service                | commands about stacks, services and jobs                   | cli
+cli/legacy                 | what a client does for a cluster of 0.11.0 or earlier      | cli/common cli/text
 cli/mounts                 | local files and folders that a Compose file mounts         | cli
 cli/builds                 | the images that a Compose file builds                      | cli
 cli/common                 | options, and which node a command calls                    | cli/compose cli/text

@@ -84,9 +84,12 @@ static int parse(const char *word, struct cluster_set_request *request, struct e
     if (is_setting(word, len, "require_post"))
         return parse_switch("require_post", equals + 1, &request->set_require_post,
                             &request->require_post, err);
+    if (is_setting(word, len, "safe_deploys"))
+        return parse_switch("safe_deploys", equals + 1, &request->set_safe_deploys,
+                            &request->safe_deploys, err);
     return err_set(err, ERR_INVALID,
                    "unknown setting '%.*s': expected spread, rebalance, copies, docker, "
-                   "log_history, require_post or sleep_reservation",
+                   "log_history, require_post, safe_deploys or sleep_reservation",
                    (int)len, word);
 }
 
@@ -148,6 +151,11 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
     if (request.set_rebalance)
         printf(request.rebalance ? "Tasks are rebalanced to nodes with more free capacity.\n"
                                  : "Tasks are not rebalanced.\n");
+    if (request.set_safe_deploys)
+        printf("From their next deploy, services %s.\n",
+               request.safe_deploys
+                   ? "start first where that is safe, and a failed deploy is rolled back"
+                   : "stop first and pause when they fail, unless their file says otherwise");
     if (request.set_require_post)
         printf("The HTTP API %s changes by GET.\n", request.require_post ? "refuses" : "accepts");
     if (request.copies)
@@ -192,6 +200,9 @@ const struct command command_cluster_set = {
                "  require_post=on|off\n"
                "                    make the HTTP API refuse GET for methods that change\n"
                "                    something (on in new clusters)\n"
+               "  safe_deploys=on|off\n"
+               "                    unless a file says otherwise, start new tasks first where\n"
+               "                    that is safe, and roll a failed deploy back (default off)\n"
                "  sleep_reservation=PERCENT\n"
                "                    how much of their CPU and memory reservations services with\n"
                "                    sleep count at when they are placed (default 20%)\n\n"

@@ -135,3 +135,18 @@ int resolve_name(struct cli *cli, const char *word, enum resolve_use use, char *
     }
     return resolve_short(word, use, false, services, list.services_n, ret_name, err);
 }
+
+int resolve_subject(struct cli *cli, int n, char *const *words, char **ret_name, int *ret_used,
+                    struct err *err)
+{
+    const int rv = n > 0 ? resolve_name(cli, words[0], RESOLVE_STACK_OR_SERVICE, ret_name, err) : 0;
+    *ret_used = n > 0 && rv == 0;
+    if (n > 0 && (rv != ERR_NOTFOUND || words[0][strspn(words[0], "0123456789")] != '\0'))
+        return rv;
+    *ret_name = current_project_stack(NULL, NULL);
+    if (*ret_name)
+        return 0;
+    return rv < 0 ? rv
+                  : err_set(err, ERR_INVALID,
+                            "name a stack or service, or run this next to a Compose file");
+}

@@ -29,8 +29,14 @@ enum resolve_use {
 int resolve_name(struct cli *cli, const char *word, enum resolve_use use, char **ret_name,
                  struct err *err);
 
-/* Do the same for a short name such as "web" or "web.2", but choose only among the @n @services.
- * Those are full names, and may repeat. */
+/* Set *@ret_name to the stack or service that the first of the @n @words means, and *@ret_used
+ * to 1. If there is none, or it is a number that names nothing, the stack is that of the Compose
+ * project in the working directory, and *@ret_used is 0. The caller frees the name. */
+int resolve_subject(struct cli *cli, int n, char *const *words, char **ret_name, int *ret_used,
+                    struct err *err);
+
+/* Do what resolve_name() does for a short name such as "web" or "web.2", but choose only among the
+ * @n @services. Those are full names, and may repeat. */
 int resolve_among(struct cli *cli, const char *word, enum resolve_use use,
                   const char *const *services, size_t n, char **ret_name, struct err *err);
 

@@ -53,6 +53,8 @@ struct compose_service {
     char **entrypoint_rest;
     size_t entrypoint_rest_n;
     bool lacks_restart FIELD(none); /* it has neither restart nor deploy.restart_policy */
+    bool asks_to_pause FIELD(none); /* these two as in struct deploy_spec */
+    bool rolls_back_stop_first FIELD(none);
 } RECORD_AS(compose_service, "service");
 
 struct compose_project {
@@ -117,8 +119,7 @@ struct compose_options {
     void *lookup_data;
     sops_unwrap_cb unwrap; /* NULL: encrypted values are not read, so do not deploy the project */
     void *unwrap_data;
-    struct compose_inputs *inputs; /* gets the files and variables that are read; may be NULL */
-    bool safe_defaults; /* updates start first and roll back, unless the file says otherwise */
+    struct compose_inputs *inputs;   /* gets the files and variables that are read; may be NULL */
     bool (*has_traefik)(void *data); /* true if one runs outside the project; may be NULL */
     void *traefik_data;
 };

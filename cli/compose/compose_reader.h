@@ -521,7 +521,7 @@ bool compose_profile_is_active(struct reader *r, const struct yaml *service);
 bool *compose_select_services(struct reader *r);
 
 /* compose_rollout.c: deploy.update_config and deploy.rollback_config */
-void compose_settle_rollout(struct reader *r, struct compose_draft *draft);
+void compose_settle_rollout(struct compose_draft *draft);
 void compose_read_update(struct reader *r, const struct yaml *value, void *object);
 void compose_read_rollback(struct reader *r, const struct yaml *value, void *object);
 

@@ -9,7 +9,7 @@
 #include "cli/mounts/local_mounts.h"
 #include "cli/service/compose_upgrade_check.h"
 #include "cli/service/project.h"
-#include "cluster/api/one_off.h"
+#include "store/spec/one_off.h"
 #include "store/spec/pre_start.h"
 
 #include <fcntl.h>

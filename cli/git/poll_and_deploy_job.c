@@ -80,8 +80,7 @@ static int deploy_checkout(struct cli *cli, struct git_order *order,
     struct project_options options = {.files = preview && s->preview_files_n
                                                    ? texts_of(s->preview_files, s->preview_files_n)
                                                    : texts_of(s->files, s->files_n),
-                                      .profiles = texts_of(s->profiles, s->profiles_n),
-                                      .safe_defaults = order->safe_defaults};
+                                      .profiles = texts_of(s->profiles, s->profiles_n)};
     cleanup_free char *dir = str_printf(GIT_CHECKOUT "/%s", str_or_empty(s->dir));
     cleanup_free char *origin = git_project(row->source);
     struct compose_project project;
@@ -109,7 +108,7 @@ static int deploy_checkout(struct cli *cli, struct git_order *order,
                                         .adopt = row->adopt,
                                         .holds = !preview && !is_accepted(row, answer),
                                         .when = when_to_deploy(order),
-                                        .pulls_latest = order->safe_defaults,
+                                        .safe_defaults = order->safe_defaults,
                                         .ret_applied = &order->stack.applied};
     int rv = project_deploy_commit(cli, &project, &from, err);
     compose_project_release(&project);

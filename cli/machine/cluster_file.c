@@ -119,7 +119,8 @@ static int read_text(const char *key, const struct yaml *node, char **ret, struc
         return read_choice(key, node, LIST("auto", "on", "wan", "off"), ret, err);
     if (str_equal(key, "kind"))
         return read_choice(key, node, notifier_kind_names, ret, err);
-    if (str_equal(key, "rebalance") || str_equal(key, "require_post")) {
+    if (str_equal(key, "rebalance") || str_equal(key, "require_post") ||
+        str_equal(key, "safe_deploys")) {
         int rv = read_switch(key, node, &on, err);
         *ret = str_copy(on ? "on" : "off");
         return rv;

@@ -69,6 +69,7 @@ struct settings_spec {
     char *sleep_reservation; /* how much of its reservation a sleeping service counts as: "20%" */
     char *log_history;       /* space on each node for the logs of earlier tasks: "2g", "off" */
     char *require_post;      /* "on", "off": the HTTP API refuses changes through GET */
+    char *safe_deploys;      /* "on", "off": deploys start first and roll back by default */
     struct backup_policy backup;
 } RECORD(settings_spec);
 

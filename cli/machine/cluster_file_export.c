@@ -72,6 +72,8 @@ static int export_settings(struct cli *cli, struct settings_spec *s, struct err 
         s->sleep_reservation = str_printf("%" PRId64 "%%", info.sleep_reservation);
     if (info.log_history_bytes && info.log_history_bytes != LOG_HISTORY_DEFAULT_BYTES)
         s->log_history = log_history_text(info.log_history_bytes);
+    if (info.safe_deploys)
+        s->safe_deploys = str_copy("on");
     if (!info.require_post)
         s->require_post = str_copy("off");
     record_copy(&backup_policy_type, &info.backup, &s->backup);

@@ -18,7 +18,6 @@
 #include "cli/service/stack_ownership_check.h"
 #include "cli/service/suppress_repeated_warnings.h"
 #include "cli/service/web_ui_edit.h"
-#include "cli/text/table.h"
 
 #include <time.h>
 #include <unistd.h>
@@ -134,6 +133,7 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     request.adopt = o->adopt;
     request.pull = o->pull;
     request.renew_volumes = o->renew_volumes;
+    request.source = cli->program->source;
     deploy_findings_prepare(&project, deployer_of(o->strict, o->beside.yes), &request);
     project_check_storage(cli, &request);
     int rv = project_call(cli, "stack.plan", &request, &plan, err);
@@ -251,8 +251,6 @@ static void announce(struct cli *cli, const struct deploy_request *request,
                      const struct plan_reply *plan)
 {
     cleanup_buf struct buf out = BUF_INIT;
-    struct table table;
-    table_init(&table, (const char *[]){"", "", "", NULL});
     for (size_t i = 0; i < plan->items_n; i++) {
         const struct plan_item *item = &plan->items[i];
         cleanup_free char *text = str_printf("%s: %s", item->object, str_or_empty(item->detail));
@@ -260,17 +258,8 @@ static void announce(struct cli *cli, const struct deploy_request *request,
             cli_warn("%s", text);
         if (str_equal(item->action, PLAN_BACKUP_RISK) && shown_warnings_admit(item->detail))
             cli_warn("warning: %s", item->detail);
-        if (!(plan->changes && str_equal(item->action, PLAN_BACKUP)) &&
-            !str_equal(item->action, "create") && !str_equal(item->action, "update") &&
-            !str_equal(item->action, "scale") && !str_equal(item->action, "remove") &&
-            !str_equal(item->action, "convert") && !str_equal(item->action, "resize"))
-            continue;
-        table_add(&table, item->action);
-        table_add(&table, item->object);
-        table_add(&table, item->detail);
     }
-    table_print(&table, &out);
-    table_release(&table);
+    plan_print_changes(plan);
     cleanup_free char *failing = plan->changes ? NULL : find_failing(cli, request);
     if (failing)
         buf_printf(&out, "No changes: this version is already deployed, but %s.\n", failing);
@@ -305,8 +294,10 @@ static int review(struct cli *cli, enum deployer who, struct deploy_request *req
     }
     announce(cli, request, ret);
     rv = deploy_findings_judge(ret, request->files.findings_n, who, "deploy", err);
-    if (rv > 0)
+    if (rv > 0) {
         request->on_danger = DANGER_ACCEPT;
+        request->planned_index = ret->index;
+    }
     return rv < 0 ? rv : 0;
 }
 
@@ -318,6 +309,8 @@ static int send_request(struct cli *cli, const struct deploy_request *request,
         if (i > 0)
             nanosleep(&(struct timespec){.tv_nsec = CONFLICT_PAUSE_NS}, NULL);
         rv = project_call(cli, "stack.deploy", request, ret, err);
+        if (rv < 0 && err->reason == REASON_STACK_CHANGED)
+            break;
     }
     return rv;
 }
@@ -428,7 +421,8 @@ static int deploy(struct cli *cli, const struct deploy_options *o, struct compos
     request.source = cli->program->source;
     request.commit = (char *)(uintptr_t)o->git.commit;
     request.when = o->git.when;
-    request.pulls_latest = o->git.pulls_latest;
+    request.pulls_latest = request.safe_defaults = o->git.safe_defaults;
+    request.planned_index = cli->program->planned_index;
     if (cli->program->update)
         stored_update_amend(cli->program->update, &request);
     project_check_storage(cli, &request);

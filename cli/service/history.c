@@ -73,8 +73,10 @@ static int run_history(struct cli *cli, const void *options, int words_n, char *
 {
     struct history_reply reply;
     cleanup_free char *name = NULL;
-    (void)options;
-    if (resolve_name(cli, words[0], RESOLVE_SERVICE_TO_READ, &name, err) < 0 ||
+    const int resolved = resolve_name(cli, words[0], RESOLVE_SERVICE_TO_READ, &name, err);
+    if (resolved == ERR_INVALID && resolve_is_stack(cli, words[0]))
+        return command_deploy_history.run(cli, options, words_n, words, err);
+    if (resolved < 0 ||
         cli_call(cli, "service.history", &(struct name_request){.name = name}, &reply, err) < 0)
         return err->code;
     int rv = 0;

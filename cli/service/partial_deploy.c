@@ -6,7 +6,7 @@
 #include "cli/common/current_project.h"
 #include "cli/compose/compose.h"
 #include "cli/text/confirm.h"
-#include "cluster/api/one_off.h"
+#include "store/spec/one_off.h"
 #include "store/spec/sidecars.h"
 
 bool selection_skips(const struct compose_project *project, const char *service)

@@ -42,6 +42,29 @@ void plan_print(const struct plan_reply *plan, const char *nothing)
     fputs(str_or_empty(sentences.data), stdout);
 }
 
+void plan_print_changes(const struct plan_reply *plan)
+{
+    static const char *const shown[] = {"create", "update", "scale", "remove", "convert", "resize"};
+    cleanup_buf struct buf out = BUF_INIT;
+    struct table table;
+    table_init(&table, (const char *[]){"", "", "", NULL});
+    for (size_t i = 0; i < plan->items_n; i++) {
+        const struct plan_item *item = &plan->items[i];
+        bool is_shown = plan->changes && str_equal(item->action, PLAN_BACKUP);
+        for (size_t k = 0; k < ARRAY_SIZE(shown); k++)
+            is_shown |= str_equal(item->action, shown[k]);
+        if (!is_shown)
+            continue;
+        table_add(&table, item->action);
+        table_add(&table, item->object);
+        table_add(&table, item->detail);
+    }
+    table_print(&table, &out);
+    table_release(&table);
+    fputs(str_or_empty(out.data), stdout);
+    fflush(stdout);
+}
+
 int plan_foresee(struct cli *cli, const struct dry_run_request *request, struct err *err)
 {
     struct plan_reply plan;

@@ -16,4 +16,7 @@ void plan_print(const struct plan_reply *plan, const char *nothing);
 /* Ask what a change would do (service.foresee), and print it; as JSON if that is asked for. */
 int plan_foresee(struct cli *cli, const struct dry_run_request *request, struct err *err);
 
+/* Print only what @plan changes in services, networks and volumes, without a heading. */
+void plan_print_changes(const struct plan_reply *plan);
+
 #endif

@@ -113,7 +113,6 @@ int project_load(struct cli *cli, const struct project_options *o, const char *s
                                             .lookup = o->lookup,
                                             .lookup_is_secret = o->lookup_is_secret,
                                             .lookup_data = o->lookup_data,
-                                            .safe_defaults = o->safe_defaults,
                                             .has_traefik = has_traefik,
                                             .traefik_data = &search,
                                             .inputs = o->inputs};
@@ -182,7 +181,10 @@ void project_request(const struct compose_project *project, struct deploy_reques
     };
     for (size_t i = 0; i < project->services_n; i++) {
         ret->services[i] = (struct deploy_spec){.name = project->services[i].name,
-                                                .spec = project->services[i].spec};
+                                                .spec = project->services[i].spec,
+                                                .asks_to_pause = project->services[i].asks_to_pause,
+                                                .rolls_back_stop_first =
+                                                    project->services[i].rolls_back_stop_first};
         ret->services[i].spec.restart.implicit |= project->services[i].lacks_restart;
     }
     replace_secrets_fill(NULL, ret);
@@ -237,8 +239,11 @@ static bool drop_level_12(struct deploy_request *request)
     while (request->files.shared_n > 0)
         record_release(&shared_mount_type, &request->files.shared[--request->files.shared_n]);
     for (size_t i = 0; i < request->services_n; i++) {
-        any |= request->services[i].spec.wants_rebalance;
-        request->services[i].spec.wants_rebalance = false;
+        struct deploy_spec *service = &request->services[i];
+        any |= service->spec.wants_rebalance || service->asks_to_pause ||
+               service->rolls_back_stop_first;
+        service->spec.wants_rebalance = service->asks_to_pause = service->rolls_back_stop_first =
+            false;
         char *warnings[] = {
             task_network_drop_names(request->services[i].name, &request->services[i].spec),
             swarm_template_drop(&request->services[i].spec, request->services[i].name)};

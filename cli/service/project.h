@@ -27,7 +27,6 @@ struct project_options {
     bool (*lookup_is_secret)(void *data, const char *name);
     void *lookup_data;
     struct compose_inputs *inputs;
-    bool safe_defaults;
     bool expects_traefik; /* one will read the labels, although the cluster may have none yet */
 };
 
@@ -83,8 +82,8 @@ struct project_commit {
     bool adopt;
     bool holds; /* fail with ERR_DANGEROUS rather than accept a dangerous finding */
     enum deploy_when when;
-    bool pulls_latest; /* as in struct deploy_request */
-    bool *ret_applied; /* set once the cluster has accepted the deploy */
+    bool safe_defaults; /* as in struct git_source_info */
+    bool *ret_applied;  /* set once the cluster has accepted the deploy */
 };
 
 /* As 'wherry deploy' for @project, which was read from a temporary checkout of @from. */

@@ -11,7 +11,8 @@ static bool is_among(const char *name, const char *const *names, size_t n)
     return false;
 }
 
-bool is_sidecar_of_any(const struct service_info *service, const char *const *names, size_t n)
+static bool is_sidecar_of_any(const struct service_info *service, const char *const *names,
+                              size_t n)
 {
     if (!service->spec.sidecar || service->removed)
         return false;

@@ -11,9 +11,6 @@
 #include "cli/common/cli.h"
 #include "cli/service/rollout.h"
 
-/* True when @service is a sidecar of one of the @n services @names ("app.web"). Pure. */
-bool is_sidecar_of_any(const struct service_info *service, const char *const *names, size_t n);
-
 /* Call rollout_wait() for the services that @request names and for their sidecars. */
 int rollout_wait_with_sidecars(struct cli *cli, const struct rollout_request *request,
                                struct err *err);

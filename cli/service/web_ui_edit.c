@@ -237,6 +237,7 @@ void stored_update_amend(const struct stored_update *u, struct deploy_request *r
 {
     free(request->project);
     request->project = str_copy(u->order->project);
+    request->is_edit = true;
     request->next_revision = u->order->request.revision + 1;
 }
 

@@ -38,6 +38,7 @@
 #include "cluster/api/api_replica_volumes.h"
 #include "cluster/api/api_service.h"
 #include "cluster/api/api_site_certs.h"
+#include "cluster/api/api_stack.h"
 #include "cluster/api/api_standalone.h"
 #include "cluster/api/api_storage.h"
 #include "cluster/api/api_ui.h"
@@ -128,6 +129,7 @@ struct cluster_info {
     int64_t sleep_reservation; /* percent of its reservations that a task with sleep counts at */
     int64_t log_history_bytes; /* for the logs of earlier tasks on each node; -1: none are kept */
     bool require_post;         /* the HTTP API refuses changes by GET */
+    bool safe_deploys;         /* as in struct cluster */
 } RECORD(cluster_info);
 
 struct leave_request {
@@ -150,6 +152,8 @@ struct cluster_set_request {
     int64_t log_history_bytes;  /* likewise */
     bool set_require_post;
     bool require_post;
+    bool set_safe_deploys;
+    bool safe_deploys;
 } RECORD(cluster_set_request);
 
 struct wait_request {
@@ -367,6 +371,9 @@ struct ca_info {
 struct deploy_spec {
     char *name; /* short name */
     struct spec spec;
+    /* The file itself asks for these defaults, so safe ones do not replace them. */
+    bool asks_to_pause;
+    bool rolls_back_stop_first;
 } RECORD(deploy_spec);
 
 struct deploy_request {
@@ -410,6 +417,11 @@ struct deploy_request {
     enum deploy_when when;
     bool pulls_latest; /* as in git_spec_follows_tag() */
     struct deploy_import import;
+    bool safe_defaults; /* as if the cluster had safe_deploys */
+    bool is_edit;       /* the web UI has changed the stored files */
+    /* plan_reply.index of the plan that was confirmed. If the stack has changed since, the deploy
+     * fails with REASON_STACK_CHANGED. 0: there was no such plan. */
+    int64_t planned_index;
 } RECORD(deploy_request);
 
 /* The revision that a deploy has left a service at. It may have a newer one already. */
@@ -431,6 +443,7 @@ struct deploy_reply {
     size_t services_n;
     struct deploy_finding *findings; /* the messages of the node's own are among @warnings too */
     size_t findings_n;
+    int64_t number; /* of the stack's deploy that is current now; 0 from a release before 0.12.0 */
 } RECORD(deploy_reply);
 
 /* One line of a plan: action "create", "update", "scale", "keep", "remove", "leave" for a service;
@@ -453,7 +466,33 @@ struct plan_reply {
     size_t warnings_n;
     struct deploy_finding *findings; /* as in struct deploy_reply */
     size_t findings_n;
+    int64_t index;    /* of the state that a deploy or rollback was planned from */
+    int64_t restores; /* the deploy that a rollback returns to; 0: only some services go back */
 } RECORD(plan_reply);
+
+/* One deploy in the history of a stack. */
+struct deploy_info {
+    int64_t number;
+    bool current;
+    int64_t made_ms;
+    enum deploy_kind kind;
+    int64_t restores; /* as in struct deploy_record */
+    char *by;         /* these two as in struct event_info */
+    char *commit;
+    char *project; /* where it was deployed from */
+    char *outcome; /* "deploying", "done", "failed", or "replaced" before it had ended */
+    bool undone;   /* a rollback came next */
+    bool has_files;
+    struct plan_item *changes; /* from the deploy before, if that is kept */
+    size_t changes_n;
+} RECORD(deploy_info);
+
+/* The newest last. */
+struct stack_history_reply {
+    char *name;
+    struct deploy_info *deploys;
+    size_t deploys_n;
+} RECORD(stack_history_reply);
 
 struct service_info {
     int64_t id;

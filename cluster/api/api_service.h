@@ -18,12 +18,13 @@ struct service_act_request {
 } RECORD(service_act_request);
 
 /* What a change would do to tasks, told as by stack.plan: "scale" service @name to @replicas, or
- * "drain" member @name. For "rollback" and "restart" the reply has only findings. */
+ * "drain" member @name. "rollback" and "restart" also take a stack. Their replies say nothing of
+ * single tasks, and that of "restart" has only findings. */
 struct dry_run_request {
     char *action;
     char *name;
     int64_t replicas;
-    int64_t revision; /* of "rollback"; 0: the default */
+    int64_t revision; /* of "rollback": rollback_request.to */
 } RECORD(dry_run_request);
 
 /* End the tasks of @services on member @node if its disk is full, since it then takes no changes.

@@ -115,12 +115,15 @@ struct pasted_request {
     bool pull;
     bool yes;
     bool keep_data;
-    bool store_files; /* keep @files with the stack too, unencrypted; else only their names */
+    /* Below feature level 12: keep @files with the stack too, unencrypted; else only their names.
+     * From that level on they are always kept, encrypted. */
+    bool store_files;
     /* If this is not 0, update a stack that the command line deployed, provided that the stack
      * still has this revision. @text and @files then replace the stored files of the same names,
      * and the other stored files are kept. */
     int64_t revision;
     char *variables FIELD(.secret = true); /* with @revision: new values, as in a .env file */
+    int64_t planned_index; /* pasted_progress.index of the plan that was confirmed; 0: none */
 } RECORD(pasted_request);
 
 struct pasted_progress_request {
@@ -135,6 +138,7 @@ struct pasted_progress {
     char *text;     /* the end of the command's human-readable output */
     char *project;  /* JSON: the stack's name and services as they were read; "": unreadable */
     char *plan;     /* JSON: as `wherry plan --json` */
+    int64_t index;  /* of the state when the job began */
 } RECORD(pasted_progress);
 
 /* The daemon's request to the child process that runs the job. It is not part of the API. */

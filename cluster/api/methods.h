@@ -73,6 +73,12 @@ enum verb_flags {
     X("stack.deploy", deploy_request, deploy_reply, api_deploy, VERB_FRESH | VERB_DEPLOY)          \
     X("stack.plan", deploy_request, plan_reply, api_plan, VERB_READ | VERB_SEE)                    \
     X("stack.remove", name_request, empty, api_stack_remove, VERB_DEPLOY)                          \
+    X("stack.act", stack_act_request, stack_act_reply, api_stack_act, VERB_FRESH | VERB_DEPLOY)    \
+    X("stack.rollback", rollback_request, deploy_reply, api_rollback, VERB_FRESH | VERB_DEPLOY)    \
+    X("stack.history", name_request, stack_history_reply, api_stack_history, VERB_READ | VERB_SEE) \
+    X("stack.diff", stack_diff_request, plan_reply, api_stack_diff, VERB_READ | VERB_SEE)          \
+    X("stack.files", stack_files_request, stack_files_reply, api_stack_files,                      \
+      VERB_READ | VERB_DEPLOY)                                                                     \
     X("git.add", git_set_request, git_set_reply, api_git_add, VERB_FRESH | VERB_DEPLOY)            \
     X("git.set", git_set_request, git_set_reply, api_git_set, VERB_FRESH | VERB_DEPLOY)            \
     X("git.webhook", git_webhook_request, git_set_reply, api_git_webhook,                          \

@@ -26,7 +26,8 @@ int stored_project_decode(const void *data, size_t len, struct stored_project *r
             "the stack's Compose files, env files, configs and secrets are too large to store "
             "(limit %d KiB in total)",
             STORED_PROJECT_MAX >> 10);
-    bool valid = project.files_n > 0 && project.files[0].kind == STORED_NAMED;
+    bool valid =
+        project.files_n > 0 ? project.files[0].kind == STORED_NAMED : project.pasted.len > 0;
     for (size_t i = 0; i < project.files_n; i++)
         valid &= *str_or_empty(project.files[i].path) == '/';
     for (size_t i = 0; i < project.variables_n; i++)

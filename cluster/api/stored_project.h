@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * stored_project - the files and variables that a deploy from the command line has read. They are
- * stored so that the web UI can deploy the project again with an edit.
+ * stored for 'wherry checkout', and so that the web UI can deploy the project again with an edit.
  *
  * The command line collects this record (cli/compose/compose_recorded_inputs.h) and sends it with
  * the deploy. The node keeps the record encrypted (node/security/trust/project_encryption.h), and
- * gives the full content only to the confined process that applies an edit
+ * gives it only to those who may read its secrets, and to the confined process that applies an edit
  * (cli/service/web_ui_edit.h). Mounted files and build contexts are not stored: an edit keeps the
  * deployed mounts and images.
  */
@@ -40,6 +40,8 @@ struct stored_project {
     size_t services_n;
     char *home;   /* $HOME, for paths that begin with "~" */
     char *digest; /* the digest of the parsed project */
+    /* Instead of all that: the encoded struct pasted_source of a deploy from the web UI. */
+    struct bytes pasted FIELD(.secret = true);
 } RECORD(stored_project);
 
 /* Return the length of the directory part of the main Compose file's path, including the final
@@ -51,8 +53,8 @@ size_t stored_project_directory_len(const struct stored_project *project);
 const char *stored_file_name(const struct stored_project *project, const struct stored_file *file);
 
 /* Decode the @len untrusted bytes at @data into @ret. Returns ERR_CORRUPT if they are invalid, or
- * ERR_TOOBIG if the record has too_large set. On success @ret has a main Compose file, and all
- * paths are absolute. */
+ * ERR_TOOBIG if the record has too_large set. On success @ret has either pasted files or a main
+ * Compose file, and all paths are absolute. */
 int stored_project_decode(const void *data, size_t len, struct stored_project *ret,
                           struct err *err);
 

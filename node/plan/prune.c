@@ -2,8 +2,8 @@
 #include "node/plan/prune.h"
 
 #include "base/base.h"
-#include "cluster/api/one_off.h"
 #include "store/level.h"
+#include "store/spec/one_off.h"
 #include "store/spec/runs_beside.h"
 #include "store/spec/sidecars.h"
 #include "store/store.h"

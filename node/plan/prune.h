@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * prune - what a deploy with --prune spares although its file does not name it: one-off commands
- * (cluster/api/one_off.h) that have not ended, and the services that they depend on.
+ * (store/spec/one_off.h) that have not ended, and the services that they depend on.
  *
  * The node that takes the request adds them to its list of services to keep, so every release
  * applies the change alike. A command that begins after that raises the stack's revision, which

@@ -228,7 +228,7 @@ static void compare_service(struct plan_reply *reply, const struct change_stack_
         cleanup_buf struct buf causes = BUF_INIT;
         struct spec spec = new->spec; /* borrowed */
         /* That it has turned out to be a worker is no change of its file. */
-        spec.restart.implicit = given->restart.implicit;
+        spec.restart.implicit = (deploy->rollback.on ? &old->spec : given)->restart.implicit;
         if (spec.restarts != old->spec.restarts)
             storage_plan_restart_causes(states, old, deploy->renew_volumes, &causes);
         if (spec.restarts != old->spec.restarts && causes.len == 0 && spec_is_hook(&spec))

@@ -157,7 +157,8 @@ static bool are_there(const struct lookup *lookup, const struct service_tasks *s
         const char *name = str_or_empty(depends->service);
         const struct service_tasks *on = lookup_service(lookup, row, name);
         const char *what = NULL;
-        if (depends->condition == DEPENDS_COMPLETED && skips_migrations) {
+        const bool is_withdrawn = on && on->service->withdrawn && !row->lacks_migration;
+        if (depends->condition == DEPENDS_COMPLETED && (skips_migrations || is_withdrawn)) {
             /* A file often names the database only for the migration. */
             if (on && !for_update && depth < MIGRATIONS_DEPTH_MAX &&
                 !are_there(lookup, on, false, depth + 1, ret_waits_for))

@@ -121,6 +121,14 @@ bool service_revise(struct apply *apply, struct service *service, const struct s
 int revision_spec(struct apply *apply, const struct service *service, int64_t revision,
                   struct spec *ret_spec, struct err *err);
 
+/* Return what the tasks of @service, which is not a job, have shown about its revision so far. If
+ * they show that it is a one-shot or a worker, note that in its @entry. */
+enum trial_result revision_trial(struct apply *apply, const struct service *service,
+                                 struct recorded_service *entry);
+
+/* Return true if the earlier @revision of @service had not worked when it was replaced. */
+bool revision_is_unfinished(const struct service *service, const struct revision *revision);
+
 /* Forget revisions of a service that no task runs any more, but for those that are kept. */
 void revisions_trim(struct apply *apply, int64_t service_id);
 
@@ -147,12 +155,14 @@ void runs_delete(struct apply *apply, int64_t service_id);
 int depends_validate(const char *stack, const struct service *services, size_t n, struct err *err);
 
 /* Restart those of a stack's @services that depend with `restart: true` on one that gets new tasks
- * (@renewed[i]), then those that depend on them. Each is restarted once, and marked. */
-void depends_restart(struct apply *apply, struct service *services, size_t n, bool *renewed);
+ * (@renewed[i]), then those that depend on them. Each is restarted once, and marked. With
+ * @is_rollback, that leaves out work that runs once, and services whose own rollout has not ended.
+ */
+void depends_restart(struct apply *apply, struct service *services, size_t n, bool *renewed,
+                     bool is_rollback);
 
-/* The same after @service alone got new tasks. If it was rolled back, that leaves out work that
- * runs once, and services whose own rollout has not ended. */
-void depends_restart_after(struct apply *apply, const struct service *service, bool is_rollback);
+/* The same after @service alone was rolled back, and got new tasks. */
+void depends_restart_after_rollback(struct apply *apply, const struct service *service);
 
 /* Return true if a deploy runs @service again although it has not changed: it is a migration that
  * has failed (store/task/run_once.h), or its rollout has timed out waiting for one. The @n @others
@@ -295,7 +305,8 @@ void contents_of_stack(struct apply *apply, const char *stack, struct content **
 /* Does @spec have the version @source ("app_site@3")? */
 bool spec_has_content(const struct spec *spec, enum content_kind kind, const char *source);
 
-/* Forget those of @contents that no revision of a service of @stack_id has; 0: of any service. */
+/* Forget those of @contents that no revision or recorded deploy of @stack_id has; 0: that no
+ * revision of any service has. */
 void contents_drop_unused(struct apply *apply, const struct content *contents, size_t n,
                           int64_t stack_id);
 

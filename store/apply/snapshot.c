@@ -75,7 +75,7 @@ struct store *store_copy(struct store *store)
         if (str_equal(name, "content"))
             copy_contents(store, copy);
         else if (!str_equal(name, "secret_key") && !str_equal(name, "request") &&
-                 !str_equal(name, "event"))
+                 !str_equal(name, "event") && !str_equal(name, "deploy_record"))
             copy_table(store, copy, name);
     }
     sqlite3_finalize(tables);

@@ -341,6 +341,14 @@ static bool disk_report_has_its_node(struct state_check *c, const void *row)
     return has_node_row(c, ((const struct disk_report *)row)->id);
 }
 
+static bool record_has_its_stack(struct state_check *c, const void *row)
+{
+    const struct deploy_record *record = row;
+    cleanup_of(stack) struct stack stack = {0};
+    return store_get(c->store, TABLE_STACK, record->stack_id, &stack) == 0 &&
+           str_equal(stack.name, record->stack);
+}
+
 static bool git_source_has_its_stack(struct state_check *c, const void *row)
 {
     const struct git_source *source = row;
@@ -387,6 +395,7 @@ static const struct invariant {
     INVARIANT(22, TABLE_OFFSITE_JOB, backup_job_has_its_target, TABLE_BIT(TABLE_OFFSITE_TARGET)),
     INVARIANT(23, TABLE_DISK_REPORT, disk_report_has_its_node, TABLE_BIT(TABLE_NODE)),
     INVARIANT(24, TABLE_GIT_SOURCE, git_source_has_its_stack, TABLE_BIT(TABLE_GIT_STACK)),
+    INVARIANT(25, TABLE_DEPLOY_RECORD, record_has_its_stack, TABLE_BIT(TABLE_STACK)),
 };
 
 static void test_row(struct state_check *c, const struct invariant *invariant, const void *row)

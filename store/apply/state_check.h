@@ -26,6 +26,7 @@
  *  22. A backup job's target exists.
  *  23. A report of disk usage is that of a node.
  *  24. A git source has the row of its own stack.
+ *  25. The record of a deploy has its stack.
  *
  * The database itself keeps names and IDs unique. Some references may dangle: volumes, networks and
  * secrets outlive their stack, a rollback may name ones that were removed since, and a copy stays

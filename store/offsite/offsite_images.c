@@ -132,6 +132,15 @@ static void on_service(void *arg, const void *row)
     record_free_list(&revision_type, revisions, n);
 }
 
+static void on_record(void *arg, const void *row)
+{
+    struct uses *u = arg;
+    const struct deploy_record *record = row;
+    for (size_t i = 0; i < record->services_n; i++)
+        if (!record->services[i].removed && (!u->stack || str_equal(record->stack, u->stack)))
+            add_spec(u, &record->services[i].spec, record->stack, NULL);
+}
+
 /* The cluster's registry may have the only copy of an image that is not deployed yet. */
 static void add_pushed_tags(struct uses *u)
 {
@@ -181,6 +190,7 @@ void offsite_images_list(struct store *store, const char *stack, struct offsite_
     struct uses u = {.store = store, .stack = stack};
     store_pushed(store, "", &u.pushed, &u.pushed_n);
     store_each(store, TABLE_SERVICE, on_service, &u);
+    store_each(store, TABLE_DEPLOY_RECORD, on_record, &u);
     if (!stack)
         add_pushed_tags(&u);
     record_free_list(&pushed_type, u.pushed, u.pushed_n);

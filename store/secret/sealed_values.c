@@ -186,6 +186,35 @@ static void clear_project(void *row)
     record_release(&sealed_project_type, &((struct stack *)row)->stored);
 }
 
+/* --- keys of the files of recorded deploys ---------------------------------------------------- */
+
+static char *name_record_key(const void *row)
+{
+    return str_copy(((const struct deploy_record *)row)->stack);
+}
+
+static void add_record_key(struct change_key_set *change, const void *row, struct sealed value)
+{
+    const struct deploy_record *record = row;
+    LIST_ADD(change->records) = (struct record_key){record->id, record->modified_index, value};
+}
+
+static const struct sealed *find_record_key(const struct change_key_set *change, const void *row)
+{
+    const struct deploy_record *record = row;
+    for (size_t i = 0; i < change->records_n; i++) {
+        const struct record_key *r = &change->records[i];
+        if (r->record_id == record->id && r->expected_index == record->modified_index)
+            return &r->key;
+    }
+    return NULL;
+}
+
+static void clear_record_files(void *row)
+{
+    record_release(&sealed_project_type, &((struct deploy_record *)row)->files.stored);
+}
+
 /* --- the table -------------------------------------------------------------------------------- */
 
 /* clang-format off */
@@ -217,6 +246,12 @@ const struct sealed_value sealed_values[SEALED_KINDS] = {
         .is_dispensable = true, .is_restored = true,
         .name = name_project_key, .add = add_project_key, .find = find_project_key,
         .clear = clear_project},
+    /* It has the same label, because the migration to records cannot encrypt. */
+    [SEALED_RECORD_KEY] = {
+        TABLE_DEPLOY_RECORD, offsetof(struct deploy_record, files.stored.key), "project key",
+        "stack", .is_dispensable = true, .is_restored = true,
+        .name = name_record_key, .add = add_record_key, .find = find_record_key,
+        .clear = clear_record_files},
 };
 /* clang-format on */
 

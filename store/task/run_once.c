@@ -71,6 +71,8 @@ bool service_is_rolled_back(const struct service *service)
 bool service_is_withdrawn(const struct service *service, const struct service *others, size_t n)
 {
     bool is_withdrawn = false;
+    if (service->withdrawn)
+        return true;
     if (mode_is_job(service->spec.mode) || !spec_may_complete(&service->spec))
         return false;
     for (size_t i = 0; i < n; i++) {

@@ -11,8 +11,8 @@
  * - If its node goes silent, the node has RUN_ONCE_PATIENCE_MS to return before a second attempt.
  * - A run that has completed counts, whatever was asked of its task meanwhile. One that was stopped
  *   has failed, even if it exits with 0, and is never started again as if nothing had happened.
- * - Rollbacks leave it out. Once the services that wait for a migration are rolled back, it is
- *   withdrawn: it starts again only with the next deploy, or if a person restarts it by name.
+ * - Rollbacks leave it out. Once its deploy is undone, or the services that wait for it are rolled
+ *   back, it is withdrawn: it starts again only with the next deploy, or if a person asks by name.
  *
  * Pure.
  */
@@ -60,7 +60,7 @@ bool service_is_migration(const struct service *service, const struct service *o
  * for no migration. */
 bool service_is_rolled_back(const struct service *service);
 
-/* Return true if @service is a withdrawn migration (see the top of this file) and is not a job.
+/* Return true if @service is withdrawn (see the top of this file), so that nothing of it may begin.
  * @others and @n are as for service_is_migration(). */
 bool service_is_withdrawn(const struct service *service, const struct service *others, size_t n);
 

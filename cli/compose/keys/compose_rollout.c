@@ -55,19 +55,14 @@ void compose_read_rollback(struct reader *r, const struct yaml *value, void *obj
                     &draft->service->spec.rollback);
 }
 
-void compose_settle_rollout(struct reader *r, struct compose_draft *draft)
+void compose_settle_rollout(struct compose_draft *draft)
 {
     struct spec *spec = &draft->service->spec;
     const struct yaml *deploy = yaml_get(draft->node, "deploy");
     const struct yaml *update = yaml_get(deploy, "update_config");
-    /* Work that runs once must neither overlap nor be repeated. */
-    if (!r->options->safe_defaults || mode_is_job(spec->mode) ||
-        spec->restart.condition == RESTART_NONE)
-        return;
-    if (!yaml_get(update, "failure_action"))
-        spec->update.failure = FAILURE_ROLLBACK;
-    if (r->tree || spec->stops_first) /* a manifest's strategy always gives the order */
-        return;
-    spec->update.prefers_start_first = !yaml_get(update, "order");
-    spec->rollback.prefers_start_first = !yaml_get(yaml_get(deploy, "rollback_config"), "order");
+    const struct yaml *rollback = yaml_get(deploy, "rollback_config");
+    draft->service->asks_to_pause =
+        spec->update.failure == FAILURE_PAUSE && yaml_get(update, "failure_action");
+    draft->service->rolls_back_stop_first =
+        spec->rollback.order == ORDER_STOP_FIRST && yaml_get(rollback, "order");
 }

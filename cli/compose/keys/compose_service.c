@@ -290,7 +290,7 @@ void compose_read_service(struct reader *r, const struct yaml *node, struct comp
     compose_settle_networks(r, draft);
     compose_settle_limits(r, draft);
     compose_settle_deploy(r, draft);
-    compose_settle_rollout(r, draft);
+    compose_settle_rollout(draft);
     compose_settle_service_names(r, draft);
     check_together(r, draft, errors);
 }

@@ -10,6 +10,7 @@
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/api/backup/restore_api_helpers.h"
+#include "node/api/deploy/stored_project_access.h"
 #include "node/backup/restore/plan_stack_data_restores.h"
 #include "node/backup/state/offsite_state.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
@@ -131,17 +132,20 @@ static void add_deploy(struct restoring *w)
     for (size_t i = 0; i < r->services_n; i++)
         services[i] = (struct deploy_service){r->services[i].name, r->services[i].spec};
     w->deploy_at = w->changes_n;
-    add_change(w, CHANGE_STACK_DEPLOY,
-               &(struct change_stack_deploy){.name = r->name,
-                                             .project = r->project,
-                                             .by_deployer = w->copy.by_deployer,
-                                             .services = services,
-                                             .services_n = r->services_n,
-                                             .own_networks = r->own_networks,
-                                             .own_networks_n = r->own_networks_n,
-                                             .own_volumes = r->own_volumes,
-                                             .own_volumes_n = r->own_volumes_n,
-                                             .source = r->source});
+    cleanup_buf struct buf text = BUF_INIT;
+    struct change_stack_deploy change = {.name = r->name,
+                                         .project = r->project,
+                                         .by_deployer = w->copy.by_deployer,
+                                         .services = services,
+                                         .services_n = r->services_n,
+                                         .own_networks = r->own_networks,
+                                         .own_networks_n = r->own_networks_n,
+                                         .own_volumes = r->own_volumes,
+                                         .own_volumes_n = r->own_volumes_n,
+                                         .source = r->source};
+    stored_files_attach(w->call->daemon, r, &text, &change);
+    add_change(w, CHANGE_STACK_DEPLOY, &change);
+    record_release(&sealed_project_type, &change.stored);
 }
 
 /* A standalone one that still exists is used as it is now. Those that are gone are created again,

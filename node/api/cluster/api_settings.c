@@ -32,6 +32,7 @@ void api_cluster_inspect(struct api_call *c, const void *request)
         .sleep_reservation = sleep_percent(cluster.sleep_reservation),
         .log_history_bytes = cluster.log_history_bytes ?: LOG_HISTORY_DEFAULT_BYTES,
         .require_post = cluster.require_post,
+        .safe_deploys = cluster.safe_deploys,
         .vxlan_id = cluster.vxlan_id,
         .created_ms = cluster.created_ms};
     api_reply(c, &info);
@@ -55,6 +56,8 @@ void api_cluster_set(struct api_call *c, const void *request)
                                         .log_history_bytes = r->log_history_bytes,
                                         .set_require_post = r->set_require_post,
                                         .require_post = r->set_require_post && r->require_post,
+                                        .set_safe_deploys = r->set_safe_deploys,
+                                        .safe_deploys = r->set_safe_deploys && r->safe_deploys,
                                         .backup = r->backup};
     struct err err;
     if (r->docker != DOCKER_ROLE_DEFAULT && docker_access_check_level(c->daemon->store, &err) < 0)

@@ -4,6 +4,7 @@
 #include "base/net/hostport.h"
 #include "base/reason.h"
 #include "node/api/api.h"
+#include "node/api/deploy/api_stack.h"
 #include "node/api/deploy/stored_project_access.h"
 #include "node/cluster/call/elsewhere.h"
 #include "node/common/daemon.h"
@@ -14,6 +15,7 @@
 #include "node/frontend/ui/daemon_state_for_ui.h"
 #include "node/frontend/ui/login_links.h"
 #include "node/frontend/ui/usage_sampler.h"
+#include "store/level.h"
 
 static char *page_url(const struct daemon *d)
 {
@@ -116,21 +118,11 @@ void api_usage_list(struct api_call *c, const void *request)
 
 void api_compose_inspect(struct api_call *c, const void *request)
 {
-    const char *name = str_or_empty(((const struct name_request *)request)->name);
     cleanup_of(stack) struct stack stack = {0};
     cleanup_of(pasted_source) struct pasted_source source = {0};
-    struct err err;
-    if (!caller_sees(&c->caller, name) ||
-        store_find(c->daemon->store, TABLE_STACK, name, &stack) < 0) {
-        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_STACK, name, "no such stack: %.63s", name);
+    if (!api_stack_find(c, ((const struct name_request *)request)->name, &stack))
         return;
-    }
-    /* Any deployer could have sent these bytes: unreadable ones count as none. */
-    if (stack.source.len > 0)
-        record_decode(&pasted_source_type, stack.source.data, stack.source.len, false, &source,
-                      &err);
-    else
-        stored_files_describe(c, &stack, &source);
+    stored_files_describe(c, &stack, &source);
     free(source.project);
     source.project = steal(&stack.project);
     api_reply(c, &source);
@@ -142,6 +134,7 @@ void api_compose_start(struct api_call *c, const void *request)
     cleanup_of(pasted_order) struct pasted_order order = {0};
     struct err err;
     record_copy(&pasted_request_type, r, &order.request);
+    order.request.store_files |= store_level(c->daemon->store) >= DEPLOY_RECORD_LEVEL;
     if (r->revision != 0 && stored_files_open(c, &order, &err) < 0)
         api_fail(c, &err);
     else

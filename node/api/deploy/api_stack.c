@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Verbs that change stacks and services. */
+#include "node/api/deploy/api_stack.h"
+
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/api/deploy/deploy_checks.h"
 #include "node/api/deploy/docker_socket_access.h"
 #include "node/api/deploy/stored_project_access.h"
@@ -9,6 +12,16 @@
 #include "node/common/daemon.h"
 #include "node/plan/describe_idle_sleep.h"
 #include "node/plan/prune.h"
+#include "store/deploy/deploy_history.h"
+
+bool api_stack_find(struct api_call *c, const char *name, struct stack *ret)
+{
+    name = str_or_empty(name);
+    if (caller_sees(&c->caller, name) && store_find(c->daemon->store, TABLE_STACK, name, ret) == 0)
+        return true;
+    api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_STACK, name, "no such stack: %.63s", name);
+    return false;
+}
 
 /* --- deploy ----------------------------------------------------------------------------------- */
 
@@ -80,6 +93,18 @@ static bool has_sleeper(const struct deploy_request *request)
     return false;
 }
 
+/* The number of the deploy that was current at @index, or 0. */
+static int64_t number_at(struct store *store, const struct stack *stack, int64_t index)
+{
+    cleanup_history struct deploy_history history = {0};
+    int64_t number = 0;
+    store_list(store, TABLE_DEPLOY_RECORD, BY_STACK_ID, stack->id, &history.records, &history.n);
+    for (size_t i = 0; i < history.n && store_index(store) >= index; i++)
+        if (history.records[i].created_index <= index)
+            number = history.records[i].number;
+    return number;
+}
+
 static void on_deployed(void *arg, const struct change_result *result)
 {
     struct deploying *w = arg;
@@ -92,6 +117,7 @@ static void on_deployed(void *arg, const struct change_result *result)
         if (store_find(w->call->daemon->store, TABLE_STACK, str_or_empty(w->request.name),
                        &stack) == 0) {
             w->reply.revision = stack.revision;
+            w->reply.number = number_at(w->call->daemon->store, &stack, result->index);
             record_release(&stack_type, &stack);
         }
         if (has_sleeper(&w->request))
@@ -106,7 +132,8 @@ static void deploy(struct deploying *w)
     struct api_call *c = w->call;
     struct change_stack_deploy change = deploying_change(w, c->daemon->store);
     change.expected_revision = w->expected_revision;
-    stored_files_seal(c->daemon, &w->request, &change.stored);
+    cleanup_buf struct buf text = BUF_INIT;
+    stored_files_attach(c->daemon, &w->request, &text, &change);
     propose_request(c->daemon->member->propose, &c->caller, CHANGE_STACK_DEPLOY, &change,
                     c->has_request_id ? c->request_id : NULL, c->begin, PROPOSE_TIMEOUT_MS,
                     on_deployed, w);
@@ -141,7 +168,8 @@ static void on_added(void *arg, const struct change_result *result)
 
 static void on_deploy_checked(struct deploying *w)
 {
-    find_left(w->call->daemon, &w->request, &w->reply);
+    if (!w->rollback.change.rollback.on)
+        find_left(w->call->daemon, &w->request, &w->reply);
     w->reply.findings = steal(&w->plan.findings);
     w->reply.findings_n = w->plan.findings_n;
     w->plan.findings_n = 0;
@@ -167,6 +195,40 @@ static void on_plan_checked(struct deploying *w)
 void api_plan(struct api_call *c, const void *request)
 {
     deploy_checks_run(c, request, true, on_plan_checked);
+}
+
+/* --- rollback --------------------------------------------------------------------------------- */
+
+void api_rollback(struct api_call *c, const void *request)
+{
+    struct change_result result;
+    /* Built again, a repeated request would be the next rollback. */
+    if (!c->has_request_id || !store_request(c->daemon->store, c->request_id, &result))
+        deploy_checks_run_rollback(c, request, false, on_deploy_checked);
+    else if (result.err.code != 0)
+        api_fail(c, &result.err);
+    else
+        api_reply(c, &(struct deploy_reply){.index = result.index});
+}
+
+/* A rollback names only what it changes, so the other services have not left any file. */
+static void on_rollback_planned(struct deploying *w)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < w->plan.items_n; i++) {
+        if (str_equal(w->plan.items[i].action, "leave"))
+            record_release(&plan_item_type, &w->plan.items[i]);
+        else
+            w->plan.items[kept++] = w->plan.items[i];
+    }
+    w->plan.items_n = kept;
+    w->plan.changes = true;
+    on_plan_checked(w);
+}
+
+void api_stack_plan_rollback(struct api_call *c, const struct rollback_request *request)
+{
+    deploy_checks_run_rollback(c, request, true, on_rollback_planned);
 }
 
 /* --- the rest --------------------------------------------------------------------------------- */

@@ -3,12 +3,14 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "node/api/deploy/bind_volume_placement.h"
 #include "node/api/deploy/compose_conflict.h"
 #include "node/api/deploy/container_trial.h"
 #include "node/api/deploy/docker_socket_access.h"
 #include "node/api/deploy/drop_namespace_sharing.h"
 #include "node/api/deploy/image_survey.h"
+#include "node/api/deploy/history_checks.h"
 #include "node/api/deploy/ipv6_port_warning.h"
 #include "node/api/deploy/join_named_network.h"
 #include "node/api/deploy/macvlan_default_network.h"
@@ -33,6 +35,7 @@
 #include "node/plan/port_allocation.h"
 #include "node/plan/prune.h"
 #include "node/plan/setting_changes.h"
+#include "node/plan/safe_defaults.h"
 #include "node/plan/speccheck.h"
 #include "node/plan/stable_list_order.h"
 #include "node/plan/stackplan.h"
@@ -69,8 +72,15 @@ struct change_stack_deploy deploying_change(const struct deploying *w, struct st
         .own_networks_n = r->own_networks_n,
         .own_volumes = r->own_volumes,
         .own_volumes_n = r->own_volumes_n,
-        .by_deployer = egress_rights_marks(store, &w->call->caller),
+        .by_deployer =
+            !w->rollback.change.rollback.on && egress_rights_marks(store, &w->call->caller),
+        .rollback = w->rollback.change.rollback,
+        .inputs = w->rollback.change.inputs,
     };
+    if (store_level(store) >= DEPLOY_RECORD_LEVEL) {
+        change.is_edit = r->is_edit;
+        change.is_atomic = safe_defaults_are_on(store, r);
+    }
     if (store_level(store) > LEVEL_FIRST)
         change.source = r->source;
     change.by_tenant = store_level(store) >= OWNER_LEVEL && caller_is_limited(&w->call->caller);
@@ -91,6 +101,7 @@ struct change_stack_deploy deploying_change(const struct deploying *w, struct st
 void deploying_free(struct deploying *w)
 {
     record_release(&deploy_request_type, &w->request);
+    record_release(&rollback_type, &w->rollback);
     record_release(&deploy_reply_type, &w->reply);
     record_release(&plan_reply_type, &w->plan);
     content_adds_release(&w->adds);
@@ -148,6 +159,27 @@ static int take_findings(struct deploying *w, struct err *err)
     for (size_t i = 0; i < files->findings_n; i++)
         record_copy(&deploy_finding_type, &files->findings[i], &LIST_ADD(w->plan.findings));
     w->findings_seen = w->plan.findings_n;
+    return 0;
+}
+
+/* The leader knows a request that is repeated after it was done, and answers as it did then. */
+static int check_planned(struct deploying *w, struct err *err)
+{
+    struct change_result result;
+    w->plan.index = store_index(store_of(w));
+    if (w->call->has_request_id && store_request(store_of(w), w->call->request_id, &result))
+        return 0;
+    return history_checks_planned(store_of(w), &w->request, err);
+}
+
+static int take_rollback_notes(struct deploying *w, struct err *err)
+{
+    (void)err;
+    for (size_t i = 0; i < w->rollback.notes_n; i++) {
+        const struct rollback_note *note = &w->rollback.notes[i];
+        dangers_add(&w->plan, note->is_dangerous ? DEPLOY_DANGEROUS : DEPLOY_WARNING,
+                    reason_parse(note->reason), note->service, "%s", note->message);
+    }
     return 0;
 }
 
@@ -269,6 +301,7 @@ static int keep_old_behaviour(struct deploying *w, struct err *err)
     (void)err;
     drop_macs(store_of(w), &w->request, &w->reply);
     drop_interface_names(store_of(w), &w->request, &w->reply);
+    safe_defaults_apply(store_of(w), &w->request);
     stable_order(store_of(w), &w->request);
     kept_behaviour_apply(store_of(w), &w->request, &w->reply);
     copies_check_warn_of_kept(store_of(w), &w->request, &w->reply);
@@ -318,6 +351,13 @@ static int note_empty_secrets(struct deploying *w, struct err *err)
     for (size_t i = 0; i < w->adds.n; i++)
         setting_changes_note_secret(&w->adds.changes[i].content, &w->facts);
     setting_changes_note_stored(store_of(w), &w->request, &w->facts);
+    return 0;
+}
+
+static int check_overwrites(struct deploying *w, struct err *err)
+{
+    (void)err;
+    history_checks_overwrites(store_of(w), &w->request, &w->plan);
     return 0;
 }
 
@@ -526,25 +566,29 @@ static const struct deploy_check {
     int (*run)(struct deploying *w, struct err *err);
     void (*begin)(struct deploying *w); /* instead, if it has to wait; it calls resume() */
     enum reason reason;                 /* of its warnings */
+    bool is_for_files;                  /* a rollback skips it, because its specs are complete */
 } checks[] = {
     {.run = check_access},
     {.run = take_commit},
     {.run = take_findings},
+    {.run = check_planned},
+    {.run = take_rollback_notes},
     {.run = spare_one_offs, .reason = REASON_SETTING_IGNORED},
-    {.run = isolate, .reason = REASON_SETTING_IGNORED},
+    {.run = isolate, .reason = REASON_SETTING_IGNORED, .is_for_files = true},
     {.run = check_rights, .reason = REASON_PERMISSION_DENIED},
-    {.run = check_owners},
-    {.run = join_networks, .reason = REASON_ACCESS_WARNING},
+    {.run = check_owners, .is_for_files = true},
+    {.run = join_networks, .reason = REASON_ACCESS_WARNING, .is_for_files = true},
     {.run = check_specs},
-    {.run = check_directory},
-    {.run = keep_old_behaviour, .reason = REASON_SETTING_IGNORED},
+    {.run = check_directory, .is_for_files = true},
+    {.run = keep_old_behaviour, .reason = REASON_SETTING_IGNORED, .is_for_files = true},
     {.run = check_writers},
-    {.run = warn_of_access, .reason = REASON_ACCESS_WARNING},
+    {.run = warn_of_access, .reason = REASON_ACCESS_WARNING, .is_for_files = true},
     {.begin = ask_for_routes, .reason = REASON_PERMISSION_DENIED},
     {.begin = ask_for_ports, .reason = REASON_ACCESS_WARNING},
-    {.begin = ask_for_images, .reason = REASON_IMAGE_WARNING},
-    {.run = resolve_contents, .reason = REASON_SETTING_IGNORED},
-    {.run = note_empty_secrets},
+    {.begin = ask_for_images, .reason = REASON_IMAGE_WARNING, .is_for_files = true},
+    {.run = resolve_contents, .reason = REASON_SETTING_IGNORED, .is_for_files = true},
+    {.run = note_empty_secrets, .is_for_files = true},
+    {.run = check_overwrites, .is_for_files = true},
     {.run = check_level},
     {.begin = ask_for_paths},
     {.run = check_news},
@@ -570,6 +614,10 @@ static void note_results(struct deploying *w)
 static void begin_check(struct deploying *w)
 {
     const struct deploy_check *check = &checks[w->check];
+    if (check->is_for_files && w->rollback.change.rollback.on) {
+        resume(w);
+        return;
+    }
     if (check->begin) {
         check->begin(w);
         return;
@@ -623,5 +671,65 @@ void deploy_checks_run(struct api_call *c, const struct deploy_request *request,
     record_copy(&deploy_request_type, request, &w->request);
     store_find(store_of(w), TABLE_STACK, str_or_empty(request->name), &stack);
     w->expected_revision = request->next_revision > 0 ? request->next_revision - 1 : stack.revision;
+    begin_check(w);
+}
+
+/* Move what @change has into @request, where the checks expect it. */
+static void take_change(struct deploy_request *request, struct change_stack_deploy *change)
+{
+    request->project = steal(&change->project);
+    request->prune = change->prune;
+    for (size_t i = 0; i < change->services_n; i++) {
+        LIST_ADD(request->services) = (struct deploy_spec){.name = change->services[i].name,
+                                                           .spec = change->services[i].spec};
+        change->services[i] = (struct deploy_service){0};
+    }
+    for (size_t i = 0; i < change->keep_n; i++)
+        LIST_ADD(request->keep) = steal(&change->keep[i]);
+    for (size_t i = 0; i < change->own_networks_n; i++)
+        record_copy(&deploy_network_type, &change->own_networks[i],
+                    &LIST_ADD(request->own_networks));
+    for (size_t i = 0; i < change->own_volumes_n; i++)
+        record_copy(&deploy_volume_type, &change->own_volumes[i], &LIST_ADD(request->own_volumes));
+}
+
+static int prepare_rollback(struct deploying *w, const struct rollback_request *r, struct err *err)
+{
+    const char *name = str_or_empty(r->name), *dot = strchr(name, '.');
+    w->request = (struct deploy_request){.name = str_printf("%.*s", (int)strcspn(name, "."), name),
+                                         .brief = true,
+                                         .on_danger = r->on_danger,
+                                         .planned_index = r->planned_index};
+    const struct rollback_order order = {.stack = w->request.name,
+                                         .service = dot ? dot + 1 : NULL,
+                                         .to = r->to,
+                                         .now_ms = clock_wall_ms()};
+    cleanup_of(stack) struct stack stack = {0};
+    if (!caller_sees(&w->call->caller, order.stack) ||
+        store_find(store_of(w), TABLE_STACK, order.stack, &stack) < 0)
+        return err_set_reason(
+            err, ERR_NOTFOUND, dot ? REASON_NO_SUCH_SERVICE : REASON_NO_SUCH_STACK, name,
+            "no such %s: %.130s (see 'wherry ls')", dot ? "service" : "stack", name);
+    if (store_level(store_of(w)) < DEPLOY_RECORD_LEVEL)
+        return err_set(err, ERR_UNSUPPORTED, "this requires version 0.12 on all nodes");
+    if (history_checks_planned(store_of(w), &w->request, err) < 0 ||
+        rollback_build(store_of(w), &order, &w->rollback, err) < 0)
+        return err->code;
+    take_change(&w->request, &w->rollback.change);
+    w->expected_revision = w->rollback.change.expected_revision;
+    w->plan.restores = w->rollback.change.rollback.restores;
+    return 0;
+}
+
+void deploy_checks_run_rollback(struct api_call *c, const struct rollback_request *request,
+                                bool is_plan, void (*on_passed)(struct deploying *w))
+{
+    struct deploying *w = mem_alloc(1, sizeof(*w));
+    *w = (struct deploying){.call = c, .is_plan = is_plan, .on_passed = on_passed};
+    if (prepare_rollback(w, request, &w->err) < 0) {
+        api_fail(c, &w->err);
+        deploying_free(w);
+        return;
+    }
     begin_check(w);
 }

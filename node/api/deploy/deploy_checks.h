@@ -3,8 +3,9 @@
  * deploy_checks - the one list of checks that every deploy and every plan goes through.
  *
  * A plan is a dry run of a deploy. A check may complete the request, refuse the request, or add
- * findings (structured warnings for the user). The command line, git, the web UI and Docker's API
- * all come through here, and a plan differs only in what it does afterwards. Loop thread.
+ * findings (structured warnings for the user). The command line, git, the web UI, Docker's API
+ * and rollbacks all come through here, and a plan differs only in what it does afterwards. Loop
+ * thread.
  */
 #ifndef WHERRY_NODE_API_DEPLOY_DEPLOY_CHECKS_H
 #define WHERRY_NODE_API_DEPLOY_DEPLOY_CHECKS_H
@@ -13,12 +14,14 @@
 #include "node/api/deploy/host_path_survey.h"
 #include "node/plan/node_facts_for_plan.h"
 #include "node/security/trust/contents.h"
+#include "store/deploy/rollback.h"
 
 /* A deploy or a plan, from its request to its reply. */
 struct deploying {
     struct api_call *call;
     struct deploy_request request; /* as the checks have completed it */
     bool is_plan;
+    struct rollback rollback;  /* of a rollback; @request has taken its services and the like */
     int64_t expected_revision; /* the stack's revision when the request arrived */
     struct deploy_reply reply; /* holds the warnings, even for a plan */
     struct plan_reply plan;    /* holds the findings, even for a deploy */
@@ -41,6 +44,11 @@ struct deploying {
  * function returns. */
 void deploy_checks_run(struct api_call *c, const struct deploy_request *request, bool is_plan,
                        void (*on_passed)(struct deploying *w));
+
+/* Do the same for the rollback that @request asks for. It skips the checks that complete what a
+ * file has left open. */
+void deploy_checks_run_rollback(struct api_call *c, const struct rollback_request *request,
+                                bool is_plan, void (*on_passed)(struct deploying *w));
 
 /* Return the change that carries out @w in @store. The caller frees the change's array of services.
  * Everything else in the change is borrowed from @w. */

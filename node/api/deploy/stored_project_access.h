@@ -13,14 +13,15 @@
 
 #include "node/cluster/call/call.h"
 
-/* Encrypt the project files of @request into the empty @ret, to be stored with the stack. Nothing
- * is stored for a deploy from git, whose files are edited in git. */
-void stored_files_seal(struct daemon *d, const struct deploy_request *request,
-                       struct sealed_project *ret);
+/* Encrypt the project files of @request into change->stored, which is empty and which the caller
+ * releases. Nothing is stored for a deploy from git, whose files are edited in git. If pasted files
+ * cannot be encrypted, change->source borrows their Compose file from the empty @text. */
+void stored_files_attach(struct daemon *d, const struct deploy_request *request, struct buf *text,
+                         struct change_stack_deploy *change);
 
-/* Add the stored Compose files of @stack, and the names of its other files and variables, to
- * @source. If they cannot be read, or the caller of @c may not see them, set source->problem
- * instead. */
+/* Fill the empty @source with the files of the current deploy of @stack. For one from the command
+ * line, that is its Compose files and the names of the rest. If they cannot be read, or the caller
+ * of @c may not see them, set source->problem instead. */
 void stored_files_describe(struct api_call *c, const struct stack *stack,
                            struct pasted_source *source);
 
@@ -30,5 +31,10 @@ void stored_files_describe(struct api_call *c, const struct stack *stack,
  * deployed again after the request's revision, and ERR_DENIED if only admins may read the project.
  */
 int stored_files_open(struct api_call *c, struct pasted_order *order, struct err *err);
+
+/* Fill the empty @reply with all files and variables of @record. Fails with ERR_NOTFOUND if it has
+ * none, and with ERR_DENIED if only admins may read them. */
+int stored_files_export(struct api_call *c, const struct deploy_record *record,
+                        struct stack_files_reply *reply, struct err *err);
 
 #endif

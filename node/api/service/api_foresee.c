@@ -3,7 +3,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "node/api/api.h"
+#include "node/api/deploy/api_stack.h"
 #include "node/api/deploy/storage_survey.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
@@ -11,6 +11,7 @@
 #include "node/plan/foresee.h"
 #include "node/plan/layer_plan.h"
 #include "node/plan/storage_changes.h"
+#include "store/level.h"
 
 struct foreseeing {
     struct api_call *call;
@@ -105,11 +106,31 @@ static int find_visible_service(struct api_call *c, const char *name, struct ser
     return 0;
 }
 
+static void answer_stack_restart(struct api_call *c, const char *name)
+{
+    cleanup_of(stack) struct stack stack = {0};
+    cleanup_of(plan_reply) struct plan_reply reply = {0};
+    struct service *services;
+    size_t n;
+    if (!api_stack_find(c, name, &stack))
+        return;
+    store_list(c->daemon->store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
+    for (size_t i = 0; i < n; i++)
+        if (!services[i].removed && !mode_is_job(services[i].spec.mode))
+            layer_plan_restart(c->daemon->store, &services[i], &reply);
+    record_free_list(&service_type, services, n);
+    api_reply(c, &reply);
+}
+
 static void answer_restart(struct api_call *c, const struct dry_run_request *r)
 {
     cleanup_of(service) struct service s = {0};
     cleanup_of(plan_reply) struct plan_reply reply = {0};
     struct err err;
+    if (!strchr(str_or_empty(r->name), '.')) {
+        answer_stack_restart(c, r->name);
+        return;
+    }
     if (find_visible_service(c, str_or_empty(r->name), &s, &err) < 0) {
         api_fail(c, &err);
         return;
@@ -118,6 +139,7 @@ static void answer_restart(struct api_call *c, const struct dry_run_request *r)
     api_reply(c, &reply);
 }
 
+/* Below feature level 12. */
 static int roll_back(struct api_call *c, struct store *copy, const struct dry_run_request *r,
                      char **ret_stack, struct err *err)
 {
@@ -154,6 +176,10 @@ void api_service_foresee(struct api_call *c, const void *request)
     struct err err = {0};
     if (str_equal(r->action, "restart")) {
         answer_restart(c, r);
+        return;
+    }
+    if (str_equal(r->action, "rollback") && store_level(c->daemon->store) >= DEPLOY_RECORD_LEVEL) {
+        api_stack_plan_rollback(c, &(struct rollback_request){.name = r->name, .to = r->revision});
         return;
     }
     int rv = foresee_copy(c->daemon->store, &before, &err);

@@ -5,6 +5,7 @@
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/plan/stackplan.h"
+#include "store/level.h"
 #include "store/task/run_once.h"
 #include "store/task/task_serving.h"
 
@@ -110,6 +111,9 @@ static void act(struct api_call *c, const struct service_act_request *r, const s
         api_propose(c, CHANGE_SERVICE_RESTART, &restart);
     } else if (strcmp(action, "remove") == 0) {
         api_propose(c, CHANGE_SERVICE_RETIRE, &retire);
+    } else if (strcmp(action, "back") == 0 &&
+               store_level(c->daemon->store) >= DEPLOY_RECORD_LEVEL) {
+        api_rollback(c, &(struct rollback_request){.name = r->name, .to = r->revision});
     } else if (strcmp(action, "back") == 0) {
         api_propose(c, CHANGE_SERVICE_ROLLBACK, &back);
     } else if (strcmp(action, "run") == 0) {

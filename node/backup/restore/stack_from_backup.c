@@ -4,6 +4,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/security/trust/contents.h"
+#include "node/security/trust/project_encryption.h"
+#include "store/deploy/deploy_history.h"
 #include "store/network/route.h"
 #include "store/spec/docker_access.h"
 #include "store/storage/storage.h"
@@ -172,6 +174,8 @@ void stack_copy_wipe(struct stack_copy *copy)
         for (size_t i = 0; i < lengths[k]; i++)
             if (lists[k][i].data.len > 0)
                 explicit_bzero(lists[k][i].data.data, lists[k][i].data.len);
+    if (copy->deploy.stored.len > 0)
+        explicit_bzero(copy->deploy.stored.data, copy->deploy.stored.len);
     record_release(&stack_copy_type, copy);
 }
 
@@ -315,6 +319,23 @@ static void drop_missing_dependencies(struct deploy_request *deploy, struct spec
     }
 }
 
+/* The stack can run without its files, so unreadable ones only get a note. */
+static void copy_files(struct copying *c)
+{
+    cleanup_history struct deploy_history history =
+        deploy_history_read(c->state, &c->stack, store_time_ms(c->state));
+    const struct deploy_record *last = deploy_history_last(&history);
+    cleanup_secret struct buf plain = BUF_INIT;
+    struct err why;
+    if (!last)
+        return;
+    bytes_set(&c->out->deploy.source, last->files.source.data, last->files.source.len);
+    if (last->files.stored.key.data.len > 0 &&
+        stored_projects_open(c->key, c->stack.name, &last->files.stored, &plain, &why) < 0)
+        LIST_ADD(c->out->notes) = str_copy(why.msg);
+    bytes_set(&c->out->deploy.stored, plain.data, plain.len);
+}
+
 int stack_copy_read(struct store *state, const struct seal_key *key, const char *name,
                     const char *as, bool with_jobs, struct stack_copy *ret, struct err *err)
 {
@@ -338,7 +359,7 @@ int stack_copy_read(struct store *state, const struct seal_key *key, const char 
         deploy->project =
             c.is_renamed ? str_printf("restored from %s", name) : str_copy(c.stack.project);
         if (!c.is_renamed)
-            bytes_set(&deploy->source, c.stack.source.data, c.stack.source.len);
+            copy_files(&c);
         for (size_t i = 0; i < deploy->services_n; i++)
             drop_missing_dependencies(deploy, &deploy->services[i].spec);
         ret->by_deployer = c.stack.by_deployer;

@@ -42,6 +42,7 @@ struct compose_upload {
     struct controller *controller;
     char name[2 * NAME_BYTES + 1];
     int64_t token_id;
+    int64_t index; /* of the state when it began */
     int fds[FILES];
     struct api_call *call; /* until the process runs */
     struct err err;
@@ -157,8 +158,11 @@ void compose_upload_start(struct api_call *c, const struct pasted_order *order)
         return;
     }
     struct compose_upload *p = mem_alloc(1, sizeof(*p));
-    *p = (struct compose_upload){
-        .next = d->page->pasted, .daemon = d, .token_id = c->caller.token.id, .call = c};
+    *p = (struct compose_upload){.next = d->page->pasted,
+                                 .daemon = d,
+                                 .token_id = c->caller.token.id,
+                                 .index = store_index(d->store),
+                                 .call = c};
     d->page->pasted = p;
     p->controller = controller_new(d, &ops, p);
     random_bytes(name, sizeof(name));
@@ -198,7 +202,10 @@ static bool poll_progress(void *arg, bool last)
         return true;
     }
     cleanup_of(pasted_progress) struct pasted_progress reply = {
-        .done = p->done, .status = p->status, .text = read_end(p->fds[TEXT], TEXT_MAX)};
+        .done = p->done,
+        .status = p->status,
+        .index = p->index,
+        .text = read_end(p->fds[TEXT], TEXT_MAX)};
     if (p->done) {
         reply.project = read_end(p->fds[PROJECT], JSON_MAX);
         reply.plan = read_end(p->fds[PLAN], JSON_MAX);

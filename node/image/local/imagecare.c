@@ -100,6 +100,15 @@ static void add_revision(void *job, const void *row)
     add_spec(job, &((const struct revision *)row)->spec);
 }
 
+/* A rollback brings back the services that a deploy has pruned. */
+static void add_record(void *job, const void *row)
+{
+    const struct deploy_record *record = row;
+    for (size_t i = 0; i < record->services_n; i++)
+        if (!record->services[i].removed)
+            add_spec(job, &record->services[i].spec);
+}
+
 static void work_keep(void *arg)
 {
     struct keep_job *job = arg;
@@ -155,6 +164,7 @@ static void keep(void *self)
     job->care = care;
     store_each(d->store, TABLE_SERVICE, add_service, job);
     store_each(d->store, TABLE_REVISION, add_revision, job);
+    store_each(d->store, TABLE_DEPLOY_RECORD, add_record, job);
     fileset_sync_plan(&job->files, d);
     for (size_t i = 0; i < job->files.digests_n; i++)
         add_ref(job, str_copy(job->files.digests[i]));

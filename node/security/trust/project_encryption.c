@@ -27,13 +27,12 @@ void stored_projects_seal(struct daemon *d, const char *stack, const struct byte
     seal_key_wipe(&own);
 }
 
-static bool open_key(const struct seal_key *key, const struct stack *stack, struct seal_key *ret)
+static bool open_project_key(const struct seal_key *key, const char *stack,
+                             const struct sealed_project *sealed, struct seal_key *ret)
 {
     cleanup_secret struct buf opened = BUF_INIT;
     struct err ignored;
-    if (stack->stored.key.data.len == 0 ||
-        sealing_open(key, SEALED_PROJECT_KEY, stack->name, &stack->stored.key, &opened, &ignored) <
-            0 ||
+    if (sealing_open(key, SEALED_PROJECT_KEY, stack, &sealed->key, &opened, &ignored) < 0 ||
         opened.len != sizeof(ret->bytes))
         return false;
     *ret = (struct seal_key){0};
@@ -41,20 +40,15 @@ static bool open_key(const struct seal_key *key, const struct stack *stack, stru
     return true;
 }
 
-int stored_projects_open(struct daemon *d, const struct stack *stack, struct buf *out,
-                         struct err *err)
+int stored_projects_open(const struct seal_key *key, const char *stack,
+                         const struct sealed_project *sealed, struct buf *out, struct err *err)
 {
-    const struct seal_key *key;
     struct seal_key own;
-    if (stack->stored.key.data.len == 0)
-        return err_set(err, ERR_NOTFOUND, "the stack's files are not stored in the cluster");
-    if (keys_current(d->trust->keys, &key, err) < 0)
-        return err->code;
-    if (!open_key(key, stack, &own))
+    if (!open_project_key(key, stack, sealed, &own))
         return err_set(err, ERR_UNAVAILABLE,
                        "cannot decrypt the stack's files: they were encrypted with another cluster "
                        "key, as happens after a restore");
-    int rv = seal_open(&own, "project", stack->name, &stack->stored.data, out, err);
+    int rv = seal_open(&own, "project", stack, &sealed->data, out, err);
     seal_key_wipe(&own);
     return rv < 0
                ? err_set(err, ERR_CORRUPT, "the stored files are damaged: deploy the stack again")

@@ -21,9 +21,9 @@ struct daemon;
 void stored_projects_seal(struct daemon *d, const char *stack, const struct bytes *plain,
                           struct sealed_project *ret);
 
-/* Decrypt the project of @stack and append it to @out, which the caller wipes. On failure, @err
- * says why the project is not available. */
-int stored_projects_open(struct daemon *d, const struct stack *stack, struct buf *out,
-                         struct err *err);
+/* Decrypt @sealed, a project of @stack, with the cluster key @key. The result is appended to @out,
+ * which the caller wipes. This may be called from any thread. */
+int stored_projects_open(const struct seal_key *key, const char *stack,
+                         const struct sealed_project *sealed, struct buf *out, struct err *err);
 
 #endif

@@ -192,6 +192,12 @@ int apply_cluster_set(struct apply *apply, const struct change_cluster_set *chan
         apply_event(apply, "cluster", cluster.uuid, "the HTTP API %s changes by GET",
                     change->require_post ? "refuses" : "accepts");
     }
+    if (change->set_safe_deploys && cluster.safe_deploys != change->safe_deploys) {
+        cluster.safe_deploys = change->safe_deploys;
+        apply_put(apply, TABLE_CLUSTER, &cluster);
+        apply_event(apply, "cluster", cluster.uuid, "safe deploys are %s",
+                    change->safe_deploys ? "on" : "off");
+    }
     const bool viewer = change->docker == DOCKER_ROLE_VIEWER;
     if (change->docker != DOCKER_ROLE_DEFAULT && cluster.docker_viewer != viewer) {
         cluster.docker_viewer = viewer;

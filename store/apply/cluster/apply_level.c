@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The level of changes that all members know. */
 #include "store/apply/apply.h"
+#include "store/apply/deploy/recording.h"
 #include "store/apply/reserved_names.h"
 #include "store/level.h"
 #include "store/resource_owner.h"
@@ -19,6 +20,8 @@ int apply_level_raise(struct apply *apply, const struct change_level_raise *chan
     apply_put(apply, TABLE_CLUSTER, &cluster);
     if (active < OWNER_LEVEL && change->level >= OWNER_LEVEL)
         kept_names_migrate(apply);
+    if (active < DEPLOY_RECORD_LEVEL && change->level >= DEPLOY_RECORD_LEVEL)
+        recording_migrate(apply);
     apply_event(apply, "cluster", cluster.uuid,
                 "feature level %" PRId64 " enabled: all nodes support it", cluster.level);
     return 0;

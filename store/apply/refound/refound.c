@@ -246,6 +246,7 @@ static int put_cluster(struct apply *apply, struct cluster *old, const struct re
     cluster.sleep_reservation = old->sleep_reservation;
     cluster.log_history_bytes = old->log_history_bytes;
     cluster.require_post = old->require_post;
+    cluster.safe_deploys = old->safe_deploys;
     cluster.saved_labels = steal(&old->saved_labels);
     cluster.saved_labels_n = old->saved_labels_n;
     old->saved_labels_n = 0;

@@ -138,6 +138,21 @@ static void move_revisions(struct refounding *r)
     record_free_list(&revision_type, revisions, n);
 }
 
+static void move_records(struct refounding *r)
+{
+    struct deploy_record *records;
+    size_t n;
+    store_list(r->apply->store, TABLE_DEPLOY_RECORD, BY_NONE, 0, &records, &n);
+    for (size_t i = 0; i < n; i++) {
+        bool has_moved = false;
+        for (size_t k = 0; k < records[i].services_n; k++)
+            has_moved |= move_spec(r, &records[i].services[k].spec, "", NULL);
+        if (has_moved)
+            apply_put(r->apply, TABLE_DEPLOY_RECORD, &records[i]);
+    }
+    record_free_list(&deploy_record_type, records, n);
+}
+
 void refounding_move_constraints(struct refounding *r)
 {
     struct moves moves = {0};
@@ -151,6 +166,7 @@ void refounding_move_constraints(struct refounding *r)
     }
     record_free_list(&service_type, services, n);
     move_revisions(r);
+    move_records(r);
     refounding_note_names(r, &moves.moved, "Constraints were changed for the new nodes",
                           "Change them in your Compose files too.");
     refounding_note_names(r, &moves.stranded, "Services need a node of a certain name",

@@ -10,6 +10,7 @@
 
 #include "base/base.h"
 #include "base/record/record_scan.h"
+#include "store/deploy/deploy_history.h"
 #include "store/network/route.h"
 #include "store/secret/age_key.h"
 #include "store/secret/secret_lookup.h"
@@ -159,12 +160,32 @@ static bool is_kept(struct apply *apply, const struct content *content)
            newest.id == content->id;
 }
 
+/* The record of a deploy may have the only spec of a service that was pruned since. */
+static bool is_recorded(const struct deploy_history *history, const struct content *content)
+{
+    cleanup_free char *source = content_source(content);
+    for (size_t i = 0; i < history->n; i++)
+        for (size_t k = 0; k < history->records[i].services_n; k++) {
+            const struct recorded_service *service = &history->records[i].services[k];
+            if (!service->removed && spec_has_content(&service->spec, content->kind, source))
+                return true;
+        }
+    return false;
+}
+
 void contents_drop_unused(struct apply *apply, const struct content *contents, size_t n,
                           int64_t stack_id)
 {
-    for (size_t i = 0; i < n; i++)
-        if (!is_used(apply->store, &contents[i], stack_id) && !is_kept(apply, &contents[i]))
+    cleanup_history struct deploy_history history = {0};
+    for (size_t i = 0; i < n; i++) {
+        if (is_used(apply->store, &contents[i], stack_id) || is_kept(apply, &contents[i]))
+            continue;
+        if (history.n == 0 && stack_id > 0)
+            store_list(apply->store, TABLE_DEPLOY_RECORD, BY_STACK_ID, stack_id, &history.records,
+                       &history.n);
+        if (!is_recorded(&history, &contents[i]))
             apply_delete(apply, TABLE_CONTENT, contents[i].id);
+    }
 }
 
 void contents_collect(struct apply *apply, const char *stack_name)

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/time/cron.h"
+#include "store/apply/deploy/recording.h"
 
 int auto_update_validate(const struct spec *spec, const char *object, struct err *err)
 {
@@ -62,6 +63,8 @@ int apply_auto_update(struct apply *apply, const struct change_auto_update *chan
     if (spec_validate(&spec, title, err) < 0)
         return err->code;
     apply_event(apply, "service", title, "found a newer image: %.150s", change->image);
+    cleanup_recording struct recording recording = recording_begin(apply, service.stack);
     service_revise(apply, &service, &spec, CAUSE_AUTO_UPDATE);
+    recording_end(apply, &recording, NULL);
     return 0;
 }

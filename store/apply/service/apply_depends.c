@@ -16,6 +16,7 @@ enum {
 struct vertex {
     const char *name;
     const struct spec *spec;
+    bool is_withdrawn; /* the rollback may have removed what it depends on */
     enum {
         NOT_SEEN,
         ON_PATH,
@@ -47,6 +48,8 @@ static int visit(const struct graph *graph, struct vertex *vertex, struct err *e
     for (size_t i = 0; i < vertex->spec->depends_on_n; i++) {
         const char *name = str_or_empty(vertex->spec->depends_on[i].service);
         struct vertex *next = find(graph, name);
+        if (vertex->is_withdrawn)
+            break;
         if (!next)
             return err_set(err, ERR_INVALID,
                            "service %s.%s depends on \"%.80s\", which is not in the stack",
@@ -97,15 +100,16 @@ int depends_validate(const char *stack, const struct service *services, size_t n
     struct graph graph = {.stack = stack, .vertices = vertices};
     for (size_t i = 0; i < n; i++)
         if (!services[i].removed)
-            vertices[graph.n++] =
-                (struct vertex){.name = services[i].name, .spec = &services[i].spec};
+            vertices[graph.n++] = (struct vertex){.name = services[i].name,
+                                                  .spec = &services[i].spec,
+                                                  .is_withdrawn = services[i].withdrawn};
     qsort(vertices, graph.n, sizeof(*vertices), by_name);
     if (graph.n > SERVICES_MAX)
         return err_set(err, ERR_TOOBIG, "stack %s would have too many services (limit %d)", stack,
                        SERVICES_MAX);
     for (size_t i = 0; i < graph.n; i++) {
         int rv = vertices[i].seen == DONE ? 0 : visit(&graph, &vertices[i], err);
-        if (rv == 0)
+        if (rv == 0 && !vertices[i].is_withdrawn)
             rv = check_beside(&graph, &vertices[i], err);
         if (rv < 0)
             return rv;
@@ -141,8 +145,8 @@ static bool is_left_by_rollback(struct apply *apply, const struct service *servi
            !has_task_in(apply, service, TASK_RUNNING);
 }
 
-static void restart_followers(struct apply *apply, struct service *services, size_t n,
-                              bool *renewed, bool is_rollback)
+void depends_restart(struct apply *apply, struct service *services, size_t n, bool *renewed,
+                     bool is_rollback)
 {
     cleanup_free size_t *queue = mem_alloc(n, sizeof(*queue));
     size_t queued = 0;
@@ -155,7 +159,8 @@ static void restart_followers(struct apply *apply, struct service *services, siz
     for (size_t next = 0; next < queued && others; next++) {
         const char *name = services[queue[next]].name;
         for (size_t i = 0; i < n; i++) {
-            if (renewed[i] || services[i].removed || !follows(&services[i].spec, name) ||
+            if (renewed[i] || services[i].removed || services[i].withdrawn ||
+                !follows(&services[i].spec, name) ||
                 (is_rollback && is_left_by_rollback(apply, &services[i], services, n)))
                 continue;
             cleanup_free char *cause = str_printf("restarted with %s", name);
@@ -169,22 +174,17 @@ static void restart_followers(struct apply *apply, struct service *services, siz
     }
 }
 
-void depends_restart(struct apply *apply, struct service *services, size_t n, bool *renewed)
-{
-    restart_followers(apply, services, n, renewed, false);
-}
-
-void depends_restart_after(struct apply *apply, const struct service *service, bool is_rollback)
+void depends_restart_after_rollback(struct apply *apply, const struct service *service)
 {
     struct service *services;
     size_t n;
-    if (is_rollback && store_level(apply->store) < ROLLBACKS_LEVEL)
+    if (store_level(apply->store) < ROLLBACKS_LEVEL)
         return;
     store_list(apply->store, TABLE_SERVICE, BY_STACK_ID, service->stack_id, &services, &n);
     cleanup_free bool *renewed = mem_alloc(n, sizeof(*renewed));
     for (size_t i = 0; i < n; i++)
         renewed[i] = services[i].id == service->id;
-    restart_followers(apply, services, n, renewed, is_rollback);
+    depends_restart(apply, services, n, renewed, true);
     record_free_list(&service_type, services, n);
 }
 

@@ -61,11 +61,11 @@ static void set_stopped(struct apply *apply, struct service *service,
     apply_event(apply, "service", title, change->start ? "started" : "stopped");
 }
 
-int apply_service_stop(struct apply *apply, const struct change_service_stop *change,
-                       struct err *err)
+static int stop_or_start(struct apply *apply, const struct change_service_stop *change,
+                         const char *name, struct err *err)
 {
     cleanup_of(service) struct service service = {0};
-    if (find_service(apply, change->stack, change->service, &service, err) < 0 ||
+    if (find_service(apply, change->stack, name, &service, err) < 0 ||
         docker_run_refuse(&service, err) < 0)
         return err->code;
     if (change->start && service.stopped && heir_check(apply, &service, err) < 0)
@@ -78,18 +78,50 @@ int apply_service_stop(struct apply *apply, const struct change_service_stop *ch
     return 0;
 }
 
-int apply_service_restart(struct apply *apply, const struct change_service_restart *change,
-                          struct err *err)
+int apply_service_stop(struct apply *apply, const struct change_service_stop *change,
+                       struct err *err)
+{
+    int rv = stop_or_start(apply, change, change->service, err);
+    for (size_t i = 0; i < change->others_n && rv == 0; i++)
+        rv = stop_or_start(apply, change, change->others[i], err);
+    return rv;
+}
+
+static int restart(struct apply *apply, const char *stack, const char *name, int64_t *ret_stack_id,
+                   struct err *err)
 {
     cleanup_of(service) struct service service = {0};
-    if (find_service(apply, change->stack, change->service, &service, err) < 0 ||
-        docker_run_refuse(&service, err) < 0)
+    if (find_service(apply, stack, name, &service, err) < 0 || docker_run_refuse(&service, err) < 0)
         return err->code;
     cleanup_of(spec) struct spec spec;
     record_copy(&spec_type, &service.spec, &spec);
     spec.restarts++;
-    service_revise(apply, &service, &spec, "restarted");
-    depends_restart_after(apply, &service, false);
+    service.withdrawn = false;
+    service_revise(apply, &service, &spec, CAUSE_RESTARTED);
+    *ret_stack_id = service.stack_id;
+    return 0;
+}
+
+int apply_service_restart(struct apply *apply, const struct change_service_restart *change,
+                          struct err *err)
+{
+    struct service *services;
+    size_t n;
+    int64_t stack_id = 0;
+    int rv = restart(apply, change->stack, change->service, &stack_id, err);
+    for (size_t i = 0; i < change->others_n && rv == 0; i++)
+        rv = restart(apply, change->stack, change->others[i], &stack_id, err);
+    if (rv < 0)
+        return rv;
+    store_list(apply->store, TABLE_SERVICE, BY_STACK_ID, stack_id, &services, &n);
+    cleanup_free bool *renewed = mem_alloc(n, sizeof(*renewed));
+    for (size_t i = 0; i < n; i++) {
+        renewed[i] = str_equal(services[i].name, change->service);
+        for (size_t k = 0; k < change->others_n; k++)
+            renewed[i] |= str_equal(services[i].name, change->others[k]);
+    }
+    depends_restart(apply, services, n, renewed, false);
+    record_free_list(&service_type, services, n);
     return 0;
 }
 
@@ -113,7 +145,7 @@ int apply_service_rollback(struct apply *apply, const struct change_service_roll
     if (service_roll_back(apply, &service, to, CAUSE_MANUAL, err) < 0)
         return err->code;
     if (service.rollout == ROLLOUT_ROLLING_BACK) /* it gets other tasks */
-        depends_restart_after(apply, &service, true);
+        depends_restart_after_rollback(apply, &service);
     return 0;
 }
 

@@ -76,6 +76,7 @@ struct task_census {
     size_t completed, serving; /* of the wanted ones */
     bool any_lasted;           /* see revision_proof.h */
     bool current_lasted;       /* the same, of the service's own revision */
+    bool has_failed;           /* a task of that revision has */
 };
 
 /* This also settles its proof. */
@@ -86,6 +87,7 @@ static struct task_census take_census(struct apply *apply, struct service *servi
     size_t n;
     store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
     evidence_on_replaced(apply, service, tasks, n);
+    census.has_failed = evidence_has_failed_task(service, tasks, n);
     for (size_t i = 0; i < n; i++) {
         const struct task *t = &tasks[i];
         const bool has_lasted =
@@ -103,6 +105,12 @@ static struct task_census take_census(struct apply *apply, struct service *servi
     return census;
 }
 
+static bool has_completed(const struct service *service, const struct task_census *census)
+{
+    return spec_may_be_one_shot(&service->spec) && census->completed > 0 &&
+           census->completed == census->wanted;
+}
+
 /* The spec that @service has now is about to be an older one. */
 static void keep_revision(struct apply *apply, const struct service *service,
                           const struct task_census *census)
@@ -117,9 +125,8 @@ static void keep_revision(struct apply *apply, const struct service *service,
     revision.unfinished = store_level(apply->store) >= UNFINISHED_LEVEL &&
                           (!rollout_is_settled(service->rollout) || evidence_is_against(service));
     revision.untried = service->proof == PROOF_UNTRIED;
-    revision.completed = store_level(apply->store) >= UNFINISHED_LEVEL &&
-                         spec_may_be_one_shot(&service->spec) && census->completed > 0 &&
-                         census->completed == census->wanted;
+    revision.completed =
+        store_level(apply->store) >= UNFINISHED_LEVEL && has_completed(service, census);
     revision.spec.restart.implicit &= !census->current_lasted;
     apply_put(apply, TABLE_REVISION, &revision);
 }
@@ -172,6 +179,32 @@ static bool is_only_monitored(struct apply *apply, const struct service *service
            census->serving == census->wanted + census->held;
 }
 
+enum trial_result revision_trial(struct apply *apply, const struct service *service,
+                                 struct recorded_service *entry)
+{
+    struct service judged = *service; /* borrows; only its proof changes */
+    const struct task_census census = take_census(apply, &judged);
+    const bool is_over =
+        rollout_is_settled(service->rollout) || is_only_monitored(apply, &judged, &census);
+    const bool is_paused =
+        service->rollout == ROLLOUT_PAUSED || service->rollout == ROLLOUT_ROLLBACK_PAUSED;
+    entry->completed = has_completed(service, &census);
+    entry->spec.restart.implicit &= !census.current_lasted;
+    if (is_over && !evidence_is_against(&judged) &&
+        (!entry->is_migration || census.completed == census.wanted))
+        return judged.proof == PROOF_GIVEN ? TRIAL_PASSED : TRIAL_SPARED;
+    return census.has_failed || (is_paused && !str_equal(service->rollout_message, CAUSE_MANUAL))
+               ? TRIAL_FAILED
+               : TRIAL_PENDING;
+}
+
+bool revision_is_unfinished(const struct service *service, const struct revision *revision)
+{
+    /* Earlier releases have recorded only the stable revision. */
+    return revision->unfinished || (!revision->untried && service->stable_revision > 0 &&
+                                    revision->revision > service->stable_revision);
+}
+
 /* True if the revision that @service is about to lose is the one for a rollback to go to. If none
  * has worked, a person may still choose it, unless that would skip its migration. */
 static bool is_stable(const struct service *service)
@@ -189,7 +222,7 @@ static void begin_rollout(struct apply *apply, struct service *service, const ch
 {
     const bool is_release = str_equal(cause, CAUSE_DEPLOYED) || str_equal(cause, CAUSE_AUTO_UPDATE);
     service->rolled_back = store_level(apply->store) >= UNFINISHED_LEVEL && !is_release &&
-                           (service->rolled_back || cause_rollback_target(cause) != 0);
+                           (service->rolled_back || cause_is_rollback(cause));
     free(service->cause);
     service->cause = str_copy(cause);
     author_set(&service->author, apply->author.name, apply->author.commit);
@@ -224,7 +257,7 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
     cleanup_free char *title = service_title(service);
     enum spec_change change = spec_change_at(store_level(apply->store), &service->spec, spec);
     if (service->lacks_migration &&
-        (str_equal(cause, CAUSE_DEPLOYED) || cause_rollback_target(cause) != 0)) {
+        (str_equal(cause, CAUSE_DEPLOYED) || cause_is_rollback(cause))) {
         service->lacks_migration = false;
         apply_put(apply, TABLE_SERVICE, service);
     }
@@ -253,7 +286,7 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
         set_spec(service, spec);
     } else {
         const struct task_census census = take_census(apply, service);
-        if (cause_rollback_target(cause) == 0 && is_only_monitored(apply, service, &census))
+        if (!cause_is_rollback(cause) && is_only_monitored(apply, service, &census))
             service->rollout = ROLLOUT_DONE;
         keep_revision(apply, service, &census);
         if (is_stable(service))
@@ -262,7 +295,7 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
         service->revision++;
         service->removed = false;
         set_spec(service, spec);
-        if (census.any_lasted && !cause_rollback_target(cause))
+        if (census.any_lasted && !cause_is_rollback(cause))
             service->spec.restart.implicit = false;
         apply_event(apply, "service", title, "updated to revision %" PRId64, service->revision);
         begin_rollout(apply, service, cause, change == SPEC_REPLACE);

@@ -11,6 +11,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/deploy/apply_rollback.h"
 #include "store/apply/network/route_weights.h"
 #include "store/apply/service/apply_sidecars.h"
 #include "store/apply/service/deploy_hooks.h"
@@ -46,6 +47,9 @@ static bool may_follow(enum rollout_state from, enum rollout_state to)
     }
     return false;
 }
+
+/* --- a rollback below feature level 12; store/deploy/rollback.h has its successor ----------------
+ */
 
 /* A database does not go back to its old password with the image, so generated secrets keep their
  * newest value. A rollback that has nothing else to change is meant to undo a 'secret update', and
@@ -118,14 +122,7 @@ static int roll_back(struct apply *apply, struct service *service, int64_t revis
     if (!changed || service->revision == before)
         return err_set_reason(err, ERR_INVALID, REASON_REVISION_IS_CURRENT, title,
                               "service %s is already at revision %" PRId64 "", title, revision);
-    service->rollout =
-        service->rollout == ROLLOUT_DONE ? ROLLOUT_ROLLED_BACK : ROLLOUT_ROLLING_BACK;
-    free(service->rollout_message);
-    service->rollout_message = str_copy(str_or_empty(message));
-    apply_put(apply, TABLE_SERVICE, service);
-    apply_event_as(apply, EVENT_WARNING, "service", title,
-                   "rolling back to revision %" PRId64 "%s%.150s", revision,
-                   *str_or_empty(message) ? ": " : "", str_or_empty(message));
+    apply_rollback_mark(apply, service, message);
     return 0;
 }
 
@@ -164,6 +161,8 @@ int service_roll_back(struct apply *apply, struct service *service, int64_t revi
     return rv;
 }
 
+/* --- the state of a rollout ------------------------------------------------------------------- */
+
 static int set_rollout(struct apply *apply, struct service *service,
                        const struct change_rollout_set *change, struct err *err)
 {
@@ -179,9 +178,15 @@ static int set_rollout(struct apply *apply, struct service *service,
                        rollout_state_names[service->rollout], rollout_state_names[change->state]);
     bool back =
         change->state == ROLLOUT_ROLLING_BACK && service->rollout != ROLLOUT_ROLLBACK_PAUSED;
-    if (back)
+    cleanup_free char *refusal = NULL;
+    struct err why;
+    if (back && store_level(apply->store) < DEPLOY_RECORD_LEVEL)
         return service_roll_back(apply, service, service->stable_revision, message, err);
-    service->rollout = change->state;
+    if (back && apply_rollback_automatic(apply, service, message, &why) == 0)
+        return 0;
+    if (back) /* or the leader would ask for it again and again */
+        message = refusal = str_printf("%s; it cannot be rolled back: %s", message, why.msg);
+    service->rollout = back ? ROLLOUT_PAUSED : change->state;
     service->rollout_ms = apply_clock_ms(apply);
     bool over = change->state == ROLLOUT_ROLLED_BACK || change->state == ROLLOUT_DONE;
     if (over)

@@ -8,6 +8,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/reason.h"
+#include "store/apply/deploy/recording.h"
 #include "store/apply/reserved_names.h"
 #include "store/apply/storage/heir.h"
 #include "store/level.h"
@@ -322,6 +323,7 @@ void stack_collect(struct apply *apply, int64_t stack_id)
         store_get(apply->store, TABLE_STACK, stack_id, &stack) < 0)
         return;
     networks_delete_of_stack(apply, stack_id);
+    recording_delete_all(apply, stack_id);
     if (store_level(apply->store) >= OWNER_LEVEL)
         record_owner(apply, &stack);
     apply_delete(apply, TABLE_STACK, stack_id);

@@ -10,6 +10,8 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/deploy/apply_rollback.h"
+#include "store/apply/deploy/recording.h"
 #include "store/apply/git/apply_git.h"
 #include "store/apply/network/route_weights.h"
 #include "store/apply/offsite/apply_offsite.h"
@@ -197,6 +199,7 @@ static int deploy_stack(struct deploy *deploy, struct err *err)
     if (deploy->change->source.len > STACK_SOURCE_MAX)
         return err_set(err, ERR_TOOBIG, "the stack's source is too large (limit %d KiB)",
                        STACK_SOURCE_MAX >> 10);
+    /* With records, recording_end() takes the files from there. */
     if (stored_project_set(stack, &deploy->change->stored, err) < 0 ||
         set_inputs(stack, &deploy->change->inputs, err) < 0)
         return err->code;
@@ -213,7 +216,8 @@ static int deploy_stack(struct deploy *deploy, struct err *err)
     stack->updated_ms = apply->now_ms;
     apply_put(apply, TABLE_STACK, stack);
     apply->made = stack->id;
-    apply_event(apply, "stack", stack->name, "deployed, revision %" PRId64, stack->revision);
+    apply_event(apply, "stack", stack->name, "%s, revision %" PRId64,
+                deploy->change->rollback.on ? "rolled back" : "deployed", stack->revision);
     return 0;
 }
 
@@ -331,6 +335,7 @@ static void service_create(struct deploy *deploy, const struct deploy_service *g
                                 .created_ms = apply->now_ms,
                                 .updated_ms = apply->now_ms,
                                 .cause = str_copy("deployed"),
+                                .rolled_back = deploy->change->rollback.on,
                                 .revision_ms = apply->now_ms};
     author_set(&service->author, apply->author.name, apply->author.commit);
     files_times_revise(apply, service, &given->spec, deploy->services, deploy->services_n);
@@ -380,6 +385,26 @@ static bool replaces_needed_sidecar(const struct deploy *deploy, const struct se
     return pod_update_replaces(&pod);
 }
 
+/* Give @service the earlier @spec, whose count of restarts this sets. */
+static void restore_service(struct deploy *deploy, struct service *service, struct spec *spec)
+{
+    const struct deploy_rollback *rollback = &deploy->change->rollback;
+    const struct pod_update pod = pod_update_of(deploy, service, spec);
+    const bool remounts = volume_remounts_affect(&deploy->remounts, spec);
+    const int64_t revision = service->revision;
+    char cause[ROLLBACK_CAUSE_SIZE];
+    spec->restarts = service->spec.restarts + remounts;
+    spec->restarts += pod_update_replaces(&pod) && !spec_replaces(&service->spec, spec);
+    spec->restarts = pod_update_restarts(&pod, remounts);
+    apply_rollback_cause(rollback, service->name, cause);
+    deploy->touched[service - deploy->services] |= service_revise_among(
+        deploy->apply, service, spec, cause, deploy->services, deploy->services_n);
+    if (service->revision == revision)
+        return;
+    apply_rollback_mark(deploy->apply, service, rollback->message);
+    deploy->renewed[service - deploy->services] = service->rollout == ROLLOUT_ROLLING_BACK;
+}
+
 /* Service @at of the change. */
 static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
 {
@@ -401,10 +426,20 @@ static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
     if (!is_new && check_numbering(service, &given->spec, object, err) < 0)
         return err->code;
     const bool may_renew = deploy->change->renew_volumes && !given->spec.stateful.on;
+    if (!is_new && service->withdrawn) {
+        service->withdrawn = false;
+        apply_put(deploy->apply, TABLE_SERVICE, service);
+    }
     if (is_new) {
         service_create(deploy, given, title);
         deploy->touched[deploy->services_n - 1] = true;
         deploy->renewed[deploy->services_n - 1] = true;
+    } else if (deploy->change->rollback.on) {
+        struct spec spec = given->spec; /* borrowed */
+        const struct service *partner = find_partner(deploy, &spec);
+        autoscale_keep_count(deploy->apply, service, &spec);
+        spec.replicas = partner ? partner->spec.replicas : spec.replicas;
+        restore_service(deploy, service, &spec);
     } else {
         bool renews = may_renew && slot_data_exists(deploy->apply, service);
         struct spec spec = given->spec; /* borrowed */
@@ -529,13 +564,22 @@ static int deploy_services(struct deploy *deploy, struct err *err)
     }
     if (change->prune)
         prune(deploy);
-    route_weights_reset(deploy->apply, change, deploy->services, deploy->services_n);
-    depends_restart(deploy->apply, deploy->services, deploy->services_n, deploy->renewed);
+    if (change->rollback.on)
+        apply_rollback_withdraw(deploy->apply, change, deploy->services, deploy->services_n);
+    else
+        route_weights_reset(deploy->apply, change, deploy->services, deploy->services_n);
+    depends_restart(deploy->apply, deploy->services, deploy->services_n, deploy->renewed,
+                    change->rollback.on);
     rv = depends_validate(deploy->stack.name, deploy->services, deploy->services_n, err);
     if (rv == 0)
         rv = egress_check_services(deploy->apply->store, deploy->services, deploy->services_n, err);
     if (rv == 0)
         rv = claim_ports(deploy, err);
+    for (size_t i = 0; i < change->services_n && change->rollback.on && rv == 0; i++) {
+        depends_on_rollback(deploy->apply, &deploy->services[deploy->places[i]]);
+        if (i == 0)
+            deploy_hooks_on_rollback(deploy->apply, &deploy->services[0]);
+    }
     contents_collect(deploy->apply, deploy->stack.name);
     return rv;
 }
@@ -546,14 +590,15 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
     struct deploy deploy = {.apply = apply, .change = change};
     cleanup_free char *web_ports = store_web_port_owner(apply->store);
     int64_t first_new_id = apply->store->meta.last_id + 1;
+    cleanup_recording struct recording recording = recording_begin(apply, change->name);
     int rv = check_names(&deploy, err);
     if (rv == 0)
         rv = deploy_hooks_check(change, err);
     if (rv == 0)
         rv = deploy_stack(&deploy, err);
-    if (rv == 0)
+    if (rv == 0 && !change->rollback.on)
         rv = git_on_deploy(apply, change, err);
-    if (rv == 0)
+    if (rv == 0 && !change->rollback.on)
         kept_names_on_deploy(apply, change);
     if (rv == 0)
         rv = deploy_resources(&deploy, err);
@@ -563,8 +608,10 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
         rv = replication_deploy(apply, change, deploy.stack.id, first_new_id, err);
     if (rv == 0)
         rv = web_ports_check(apply, web_ports, err);
-    if (rv == 0)
+    if (rv == 0 && !change->rollback.on)
         offsite_restores_on_deploy(apply, change->name);
+    if (rv == 0)
+        recording_end(apply, &recording, change);
     record_free_list(&service_type, deploy.services, deploy.services_n);
     record_free_list(&deploy_service_type, deploy.hooked, deploy.hooked ? change->services_n : 0);
     free(deploy.names);

@@ -50,8 +50,7 @@ static struct entry *find(const struct release *r, const char *name)
 
 /* --- what has happened so far ----------------------------------------------------------------- */
 
-/* The state of the last run of the present revision of @job; JOB_SKIPPED if it has none. */
-static enum job_state outcome_of(struct apply *apply, const struct service *job)
+enum job_state deploy_job_outcome(struct apply *apply, const struct service *job)
 {
     enum job_state state = JOB_SKIPPED;
     struct job_run *runs;
@@ -66,7 +65,7 @@ static enum job_state outcome_of(struct apply *apply, const struct service *job)
 
 bool deploy_job_has_failed(struct apply *apply, const struct service *job)
 {
-    const enum job_state state = outcome_of(apply, job);
+    const enum job_state state = deploy_job_outcome(apply, job);
     return state == JOB_FAILED || state == JOB_CANCELED;
 }
 
@@ -77,7 +76,7 @@ static bool is_install(const struct release *r)
         const enum hook_turn turn = turn_of(&s->spec);
         is_empty &= s->removed;
         if (!s->removed && (turn == TURN_PRE_INSTALL || turn == TURN_POST_INSTALL) &&
-            outcome_of(r->apply, s) != JOB_SUCCEEDED)
+            deploy_job_outcome(r->apply, s) != JOB_SUCCEEDED)
             return true;
     }
     return is_empty;
@@ -90,7 +89,7 @@ static bool is_held(const struct release *r, const struct service *service)
     for (size_t i = 0; i < life->awaited_hooks_n; i++)
         for (const struct service *s = r->stored; s < r->stored + r->stored_n; s++)
             if (str_equal(s->name, life->awaited_hooks[i]) &&
-                outcome_of(r->apply, s) != JOB_SUCCEEDED)
+                deploy_job_outcome(r->apply, s) != JOB_SUCCEEDED)
                 return true;
     return false;
 }
@@ -317,7 +316,7 @@ void deploy_hooks_on_rollback(struct apply *apply, const struct service *service
     for (size_t i = 0; i < n; i++) {
         const enum hook_turn turn = turn_of(&all[i].spec);
         if ((turn == TURN_PRE_UPGRADE || turn == TURN_POST_UPGRADE) &&
-            outcome_of(apply, &all[i]) == JOB_SKIPPED)
+            deploy_job_outcome(apply, &all[i]) == JOB_SKIPPED)
             skip(apply, &all[i]);
     }
     record_free_list(&service_type, all, n);

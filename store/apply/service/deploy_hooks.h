@@ -26,6 +26,10 @@ struct deploy_service *deploy_hooks_order(struct apply *apply,
                                           const struct change_stack_deploy *change,
                                           struct service *stored, size_t n);
 
+/* Return the state of the last run of the current revision of @job, or JOB_SKIPPED if it has none.
+ */
+enum job_state deploy_job_outcome(struct apply *apply, const struct service *job);
+
 /* Return true if the last run of the current revision of @job has failed or was canceled. */
 bool deploy_job_has_failed(struct apply *apply, const struct service *job);
 

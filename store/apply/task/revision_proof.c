@@ -85,7 +85,7 @@ static bool is_failed_migration(struct apply *apply, const struct service *servi
     return is_migration;
 }
 
-static bool has_failed_task(const struct service *service, const struct task *tasks, size_t n)
+bool evidence_has_failed_task(const struct service *service, const struct task *tasks, size_t n)
 {
     for (size_t i = 0; i < n; i++)
         if (tasks[i].desired == DESIRED_RUN && !task_is_outdated(service, &tasks[i]) &&
@@ -101,7 +101,7 @@ void evidence_on_replaced(struct apply *apply, struct service *service, const st
     /* A first deploy that is replaced at once is all that there is to go back to. */
     const bool is_trusted =
         service->stable_revision == 0 &&
-        (store_level(apply->store) < BLAME_LEVEL || !has_failed_task(service, tasks, n));
+        (store_level(apply->store) < BLAME_LEVEL || !evidence_has_failed_task(service, tasks, n));
     for (size_t i = 0; i < n; i++) {
         const struct task *task = &tasks[i];
         if (is_failed_migration(apply, service, task)) /* however long it ran */

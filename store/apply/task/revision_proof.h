@@ -31,6 +31,10 @@ bool evidence_has_lasted(struct apply *apply, const struct spec *spec, const str
 bool evidence_is_serving(struct apply *apply, const struct service *service,
                          const struct task *task);
 
+/* Return true if one of the @n @tasks of @service has its revision, and has exited or is unhealthy.
+ */
+bool evidence_has_failed_task(const struct service *service, const struct task *tasks, size_t n);
+
 /* Mark the new revision of @service as not yet proven to work. */
 void evidence_await(struct apply *apply, struct service *service);
 

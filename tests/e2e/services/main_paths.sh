@@ -74,6 +74,8 @@ test_case "the volume is restored" w 3 volume restore shop_data --at latest
 test_case "the data is back" soon outputs ahoy redis get greeting
 
 runs_without() { tasks "$f" shop.web | jq -e "map(select(.state == \"running\" and .desired == \"run\" and .node != \"n$1\")) | length == 3"; }
+# The broken release may have driven a replica off its node, and rebalancing takes its time.
+runs_without "$l" >/dev/null && w "$f" service move shop.web.1 "n$l" >/dev/null
 test_case "the first leader runs a replica" exits 1 runs_without "$l"
 host_kill "$l"
 test_case "after its loss, the replica runs on another node" soon runs_without "$l"

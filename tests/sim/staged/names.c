@@ -36,7 +36,7 @@ STAGED_RUN(a_stacks_name_never_changes_a_service_of_another_stack)
         {"service kill api", 0, NULL},
         {"volume move api n1", 2, "api has no named volumes on nodes other"},
         {"service history api", 0, "using the service store.api, not the stack api"},
-        {"rollback api 1", 2, BOTH},
+        {"rollback api 1", 2, "api is as after deploy 1"},
         {"scale api=2", 2, BOTH},
         {"exec api true", 2, BOTH},
         {"service attach api", 2, BOTH},

@@ -205,6 +205,28 @@ STAGED_RUN(pods_go_on_when_a_release_without_their_container_is_undone)
     expect(running("front") == 2 && front->serves && front->started_ms == started_ms);
 }
 
+STAGED_RUN(pods_get_their_container_back_in_a_rollback)
+{
+    deploy_pod(1, APP(1, 8080), FRONT(1, 80, .has_probe = true));
+    for (int i = 0; i < 3; i++) {
+        write_pod(APP(2, 80, .does = i == 0 ? "fail" : ""), NO_FRONT);
+        under_load(i == 0, DEPLOY);
+        under_load(0, i < 2 ? "rollback app" : "rollback app.web");
+        expect(of_release("app", 1) == 2 && running("app") == 2 && running("front") == 2);
+    }
+}
+
+STAGED_RUN(pods_lose_an_added_container_in_a_rollback)
+{
+    deploy_pod(1, APP(1, 80), NO_FRONT);
+    for (int i = 0; i < 3; i++) {
+        write_pod(i < 2 ? APP(2, 8080) : APP(1, 80), FRONT(1, i < 2 ? 80 : 81, .has_probe = true));
+        under_load(0, DEPLOY);
+        under_load(0, i == 0 ? "rollback app" : "rollback app.web");
+        expect(of_release("app", 1) == 2 && running("app") == 2 && running("front") == 0);
+    }
+}
+
 STAGED_RUN(pods_are_replaced_when_only_a_container_comes_or_goes)
 {
     deploy_pod(1, APP(1, 80), NO_FRONT);

@@ -38,7 +38,8 @@ static void roll_back_two_failed_deploys(const char *failure_action)
     deploy(1, 4, "fail", failure_action);
     expect(!lines(succeeds(N1, "rollback app"), "mixed"));
     expect(serves_release(2));
-    expect(lines(exits(3, N1, "rollback app"), "nothing to roll back"));
+    succeeds(N1, "rollback app");
+    expect(serves_release(1));
 }
 
 STAGED_RUN(a_stack_goes_back_to_the_last_deploy_that_worked_as_a_whole)
@@ -88,13 +89,14 @@ STAGED_RUN(a_deploy_that_a_later_one_replaces_says_so)
     expect(ended->status == 5 && lines(ended->output, "a later deploy replaced"));
 }
 
-STAGED_RUN(a_rollback_to_before_a_service_was_created_says_that_the_result_is_mixed)
+STAGED_RUN(a_rollback_reaches_a_service_that_was_removed_and_created_again)
 {
     form_cluster_of(1);
     deploy(0, 1, "", "pause");
     succeeds(N1, "rm app.api");
     deploy(1, 2, "fail", "pause");
-    expect(lines(succeeds(N1, "rollback app"), "the result is mixed: app.api was added later"));
+    succeeds(N1, "rollback app");
+    expect(serves_release(1));
 }
 
 STAGED_RUN(a_rollback_to_when_one_service_was_rolled_back_says_that_the_result_is_mixed)
@@ -136,24 +138,19 @@ STAGED_RUN(a_deploy_that_is_rolled_back_before_its_first_poll_fails)
     expect(ended->status == 1 && lines(ended->output, "were rolled back"));
 }
 
-/* The deploy starts a little later each time, until it lands in the middle of the rollback. */
 STAGED_RUN(a_rollback_that_a_deploy_overtakes_says_so)
 {
     form_cluster_of(3);
     deploy(0, 1, "", "pause");
-    for (int round = 1;; round++) {
-        expect(round <= 20);
-        deploy(0, 2 * round, "", "pause");
-        write_stack(2 * round + 1, "", "pause");
-        struct user_command *started = wherry_start(N3, "rollback -d app");
-        pass_time(INT64_C(5) * (round - 1));
-        wherry(N1, "deploy -d -f app/compose.yaml");
-        const struct user_command *rollback = wherry_await(started);
-        if (rollback->status != 0 && lines(rollback->output, "was deployed during the rollback"))
-            return;
-        pass_time(10000);
-        expect(serving("api") == 1 && serves_release((int)next_running("api", NULL)->does.release));
-    }
+    deploy(0, 2, "", "pause");
+    struct user_command *started = wherry_start(N3, "rollback -d app");
+    str_fill(started->process->freezes_after, sizeof(started->process->freezes_after),
+             "service.foresee");
+    pass_time(1000);
+    deploy(0, 3, "", "pause");
+    const struct user_command *rollback = wherry_await(started);
+    expect(rollback->status == 5 && lines(rollback->output, "changed since the plan, in deploy 3"));
+    expect(serves_release(3));
 }
 
 STAGED_RUN(a_stack_does_not_go_back_to_a_first_deploy_that_failed)

@@ -11,9 +11,6 @@ static const struct known_violation {
     const char *kind;
     const char *sentence; /* the start of its sentence in docs/reference/guarantees.md */
 } known_violations[] = {
-    {"rollback-stops-halfway", "The rollback of a stack is one change for each service"},
-    {"two-writers-after-rollback", "A rollback can give a service a volume"},
-    {"rollback-skips-late-rollback", "If a rollback cannot start its tasks at first"},
     {"hides-loss-of-first-task", "If a node is lost just when a replica starts"},
     {0},
 };

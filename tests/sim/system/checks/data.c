@@ -46,14 +46,10 @@ static struct followed_data {
     int lost_disks;               /* since its last write */
     enum storage_kind kind;
     bool mirrored;
-    bool may_have_two_owners; /* a rollback has given it back to DB, and HEIR still has it */
-    bool awaits_dump;         /* it has less than its floor until a dump is loaded */
-    bool is_recorded;         /* a census has listed a task of it as running, before any failover */
-    bool has_failed_over;     /* and nobody has dealt with that yet */
+    bool awaits_dump;     /* it has less than its floor until a dump is loaded */
+    bool is_recorded;     /* a census has listed a task of it as running, before any failover */
+    bool has_failed_over; /* and nobody has dealt with that yet */
 } entries[STACKS * SERVICES * SLOTS];
-
-/* Whether a person has rolled back, or git has deployed, which rolls back by itself. */
-static bool may_have_gone_back[STACKS];
 
 /* The version of the data that each container has. */
 static struct {
@@ -236,11 +232,6 @@ void data_on_read(const struct box *b, const char *rows, bool at_start)
         go_on_with(d, &found, missing);
         judge_loss(d, &found, failover);
     }
-    if (str_ends(b->does.service, ".db") &&
-        (may_have_gone_back[d->object.stack] ||
-         service_file_has(releases_any(d->object.stack, DB), "failure_action: rollback")))
-        d->may_have_two_owners = b->does.release < releases_any(d->object.stack, HEIR)->release ||
-                                 (d->may_have_two_owners && census_service(d->object.stack, HEIR));
     d->rows = found;
     d->machine = b->machine;
     str_fill(d->source, sizeof(d->source), b->mount.source);
@@ -286,10 +277,7 @@ static void judge_writers(const struct followed_data *d, const struct box *b)
                      ?: permit_on(PERMIT(CUT_OFF), d, other ? other->machine : ANY);
     if (!violates(CHECK_ONE_WRITER, !other, permit))
         return;
-    if (other && !str_equal(other->does.service, b->does.service) && d->may_have_two_owners)
-        violation("two-writers-after-rollback", "%shas two writers at once", d->name);
-    else
-        report(is_near ? "two-writers-one-node" : "two-writers", d, "has two writers at once");
+    report(is_near ? "two-writers-one-node" : "two-writers", d, "has two writers at once");
 }
 
 void data_on_write(const struct box *b, bool mirrored)
@@ -368,7 +356,6 @@ static void on_data_step(const struct step *step)
 {
     const struct action *action = step->action;
     const bool renews = action->effects & GIVES_UP && action->effects & DEPLOYS;
-    may_have_gone_back[step->about.stack] |= action->effects & ROLLS_BACK || step->file.is_pushed;
     FOR_EACH_SERVICE (stack, role)
         for (int slot = 0; slot <= REPLICAS_MAX; slot++) {
             struct followed_data *d = entry_at(stack, role, slot);
@@ -538,19 +525,9 @@ static void edit_notes(struct followed_data *d)
     old_n += program_edit_notes(b, old[old_n].row);
 }
 
-/* A deploy may replace that revision before it has started, and then keeps both owners. */
-static bool is_rolled_back_before_heir(int stack)
-{
-    const struct service_info *db = census_service(stack, DB);
-    return db && cause_rollback_target(db->cause) &&
-           census_release(stack, DB) < census_release(stack, HEIR);
-}
-
 static void on_data_census(void)
 {
     for (struct followed_data *d = NULL; (d = next_entry(d));) {
-        d->may_have_two_owners |=
-            d->object.role == DB && is_rolled_back_before_heir(d->object.stack);
         if (d->kind == PROJECT)
             edit_notes(d);
         for (const struct task_info *t = NULL;

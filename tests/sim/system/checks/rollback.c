@@ -22,7 +22,6 @@ static struct undo_state {
     int deploys;            /* that may have changed something since @worked */
     bool is_exact;          /* only one deploy lies between @target and now */
     struct lineup first;    /* that each service has been seen to run */
-    struct lineup unproven; /* after the last rollback whose command failed */
     struct lineup before;   /* the last rollback */
     bool is_alone;          /* nothing else was changing the stack's files then */
     bool was_spared[SERVICES][RELEASES_MAX]; /* it ran no task, or its failures were ignored */
@@ -185,10 +184,7 @@ static void judge_target(int stack, int role, int release, int before)
     if (!holds && release == before)
         permit = permit_find(PERMIT(MIXED), OF_SERVICE(stack, role));
     if (violates(CHECK_ROLLBACK_TARGET, holds && !is_defective, permit))
-        violation(!is_defective && target && target == u->unproven.releases[role]
-                      ? "rollback-skips-late-rollback"
-                      : "rollback-misses-target",
-                  "%s goes from release %d to %d, and %d has worked", role_title(stack, role),
+        violation("rollback-misses-target", "%s goes from release %d to %d, and %d has worked", role_title(stack, role),
                   before, release, target);
 }
 
@@ -217,8 +213,6 @@ static void judge_rollback(const struct user_command *c)
     for (int role = 0; role < SERVICES && c->status <= 1; role++)
         if (now.releases[role])
             judge_target(stack, role, now.releases[role], u->before.releases[role]);
-    if (c->status != 0)
-        u->unproven = now;
 }
 
 const struct watcher rollback_watcher = {.on_step = on_undo_step,

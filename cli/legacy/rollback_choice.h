@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stack_rollback - choose the revisions that undo the last deploy of a stack.
+ * rollback_choice - choose the revisions that undo the last deploy of a stack, for a cluster that
+ * has no records of deploys.
  *
  * The stack returns to how it was before that deploy. If a service that the deploy changed was on a
  * failed revision at that time, the stack goes further back, to before that revision was deployed,
  * and so on. So the result is a combination of revisions that has worked. Jobs and migrations
  * (store/task/run_once.h) are not rolled back. Pure.
  */
-#ifndef WHERRY_CLI_SERVICE_STACK_ROLLBACK_H
-#define WHERRY_CLI_SERVICE_STACK_ROLLBACK_H
+#ifndef WHERRY_CLI_LEGACY_ROLLBACK_CHOICE_H
+#define WHERRY_CLI_LEGACY_ROLLBACK_CHOICE_H
 
 #include "cluster/api/api.h"
 
@@ -32,7 +33,7 @@ struct rollback_choice {
 /* Choose a revision for each service of a stack, and store the choices in @ret_choices. @histories
  * has the revision history of each of the stack's @n services. Fails with ERR_NOTFOUND if a
  * revision that is needed is no longer kept. */
-int stack_rollback_choose(const struct history_reply *histories, size_t n,
-                          struct rollback_choice *ret_choices, struct err *err);
+int rollback_choice_make(const struct history_reply *histories, size_t n,
+                         struct rollback_choice *ret_choices, struct err *err);
 
 #endif

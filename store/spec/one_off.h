@@ -3,11 +3,11 @@
  * one_off - the job that `wherry run SERVICE` adds to the service's stack. No file names it, but
  * it is no leftover of one until it has ended.
  *
- * A label marks it, because nodes of every release can store that. Applying a change must not
- * depend on the label, which older nodes do not understand.
+ * A label marks it, because nodes of every release can store that. Below feature level 12, applying
+ * a change must not depend on the label, which older nodes do not understand.
  */
-#ifndef WHERRY_CLUSTER_API_ONE_OFF_H
-#define WHERRY_CLUSTER_API_ONE_OFF_H
+#ifndef WHERRY_STORE_SPEC_ONE_OFF_H
+#define WHERRY_STORE_SPEC_ONE_OFF_H
 
 #include "store/model.h"
 

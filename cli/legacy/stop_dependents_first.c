@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/service/stop_dependents_first.h"
+#include "cli/legacy/stop_dependents_first.h"
 
 #include "base/base.h"
 

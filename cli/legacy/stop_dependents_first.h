@@ -5,8 +5,8 @@
  * The scheduler delays stopping a service while services that depend on it are still stopping
  * (scheduler/rollout/stop_order.h). That works only if the dependents are asked to stop first.
  */
-#ifndef WHERRY_CLI_SERVICE_STOP_DEPENDENTS_FIRST_H
-#define WHERRY_CLI_SERVICE_STOP_DEPENDENTS_FIRST_H
+#ifndef WHERRY_CLI_LEGACY_STOP_DEPENDENTS_FIRST_H
+#define WHERRY_CLI_LEGACY_STOP_DEPENDENTS_FIRST_H
 
 #include "cli/common/cli.h"
 

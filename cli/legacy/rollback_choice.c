@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/service/stack_rollback.h"
+#include "cli/legacy/rollback_choice.h"
 
 #include "base/base.h"
 #include "base/reason.h"
@@ -145,8 +145,8 @@ static struct service *services_of(const struct history_reply *histories, size_t
     return services;
 }
 
-int stack_rollback_choose(const struct history_reply *histories, size_t n,
-                          struct rollback_choice *ret_choices, struct err *err)
+int rollback_choice_make(const struct history_reply *histories, size_t n,
+                         struct rollback_choice *ret_choices, struct err *err)
 {
     for (size_t i = 0; i < n; i++)
         if (histories[i].revisions_n == 0 || !histories[i].name)
