@@ -120,7 +120,7 @@ const struct command *const all_commands[] = {
 const struct help_line command_overview[] = {
     {"deploy, plan, rm", "deploy a Compose file, preview that, or remove a stack"},
     {"history, rollback", "list the deploys of a stack, or undo the last one"},
-    {"template, checkout", "start a project from a catalog, or get a deployed one back"},
+    {"template, checkout", "start a project from a catalog, or from a deploy"},
     {"git", "deploy from a git repository at every push"},
     {"status, why, ui", "see what is wrong and why, here or in the web UI"},
     {"ls, ps, logs", "list services, list their tasks, or show their logs"},

@@ -14,6 +14,7 @@ cli/service/rollout.c                     | t->image          | an image's name,
 cli/service/rollout.c                     | ": "              | the separator of a line that this file made
 cli/service/rollout.c                     | why_of            | whether a line has changed
 store/model.c                             | CAUSE_            | a stored value, which is never reworded
+store/apply/deploy/rollback.c             | CAUSE_            | a stored value, which is never reworded
 scheduler/rollout/supervise.c             | PAUSED_UNTIL_     | a stored value, which is never reworded
 node/plan/pins.c                          | err->msg          | an image's name, and the separator of err_wrap()
 node/task/secret_mask.c                   | " ... "           | the gap that str_shorten() leaves

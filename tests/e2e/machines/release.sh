@@ -146,6 +146,12 @@ went_back() {
         w 1 inspect shop.web --json | jq -e '.[0].spec.command == ["say", "one", "wait"]'
 }
 
+# The stack was deployed three times before deploys were recorded.
+stack_went_back() {
+    w 1 rollback shop && w 1 inspect shop.web --json | jq -e '.[0].spec.command == ["say", "two", "wait"]' &&
+        is "$(w 1 exec shop.rows /hold cat /data/rows)" "rows of the shop"
+}
+
 releases=$(cd "$release" && ls -d [0-9]*.*/ | tr -d / | sort -V)
 for version in $releases; do
     [ -z "${LAB_RUN:-}" ] || lab_down
@@ -157,6 +163,7 @@ for version in $releases; do
     ! has_lifecycle || lifecycle_cases "$version"
     restored
     ! has_sites || bundles_installed
+    test_case "$version: a stack goes back to its previous deploy" stack_went_back
 done
 
 # --- what the last of them offered ----------------------------------------------------------------

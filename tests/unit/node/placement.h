@@ -231,14 +231,14 @@ static inline void set_status(int64_t id, enum node_status status)
 
 static inline void restart(char *service)
 {
-    change(CHANGE_SERVICE_RESTART, &(struct change_service_restart){"app", service});
+    change(CHANGE_SERVICE_RESTART, &(struct change_service_restart){"app", service, NULL, 0});
     settle();
 }
 
 static inline void set_stopped(char *service, bool stopped)
 {
     change(CHANGE_SERVICE_STOP,
-           &(struct change_service_stop){"app", service, !stopped, STOP_MANUAL});
+           &(struct change_service_stop){"app", service, !stopped, STOP_MANUAL, NULL, 0});
     settle();
 }
 

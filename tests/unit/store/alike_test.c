@@ -183,8 +183,8 @@ static void change_service(struct world *w)
 {
     char *stack = stack_name(), *name = service_name();
     struct change_service_scale scale = {stack, name, any(5)};
-    struct change_service_stop stop = {stack, name, chance(75), STOP_MANUAL};
-    struct change_service_restart restart = {stack, name};
+    struct change_service_stop stop = {stack, name, chance(75), STOP_MANUAL, NULL, 0};
+    struct change_service_restart restart = {stack, name, NULL, 0};
     struct change_service_retire retire = {stack, name};
     struct change_service_rollback back = {.stack = stack, .service = name, .revision = any(4)};
     cleanup_free char *title = str_printf("%s.%s", stack, name);

@@ -201,7 +201,8 @@ static void rotation_and_restore_know_every_sealed_field(void **state)
     for (enum table table = 0; table < TABLE_MAX; table++)
         list_other_sealed(table, store_table_type(table), 0, false, &others);
     assert_string_equal(others.data, "keys.ca_key keys.wrap keys.unlock sealed_project.data "
-                                     "issuer.secrets certificate.key certificate.next_key ");
+                                     "issuer.secrets certificate.key certificate.next_key "
+                                     "sealed_project.data ");
 }
 
 int main(void)

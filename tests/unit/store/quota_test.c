@@ -82,15 +82,17 @@ static void a_lowered_quota_lets_a_stack_shrink_but_not_return(void **state)
     assert_int_equal(tasks_left(w), INT64_MAX);
     set(w, (struct quota_amounts){.memory_bytes = MIB(150)});
     assert_int_equal(tasks_left(w), -3);
-    must(w, CHANGE_SERVICE_RESTART, &(struct change_service_restart){"app", "web"});
+    must(w, CHANGE_SERVICE_RESTART, &(struct change_service_restart){"app", "web", NULL, 0});
     assert_int_equal(deploy_sized(w, 4, MIB(50)), 0);
     cleanup_of(service) struct service service = get_service(w, "app.web");
     refused(w, CHANGE_SERVICE_ROLLBACK,
             &(struct change_service_rollback){"app", "web", service.revision, 1}, ERR_DENIED,
             "memory 400 MiB");
-    must(w, CHANGE_SERVICE_STOP, &(struct change_service_stop){"app", "web", false, STOP_MANUAL});
-    refused(w, CHANGE_SERVICE_STOP, &(struct change_service_stop){"app", "web", true, STOP_MANUAL},
-            ERR_DENIED, "memory 200 MiB");
+    must(w, CHANGE_SERVICE_STOP,
+         &(struct change_service_stop){"app", "web", false, STOP_MANUAL, NULL, 0});
+    refused(w, CHANGE_SERVICE_STOP,
+            &(struct change_service_stop){"app", "web", true, STOP_MANUAL, NULL, 0}, ERR_DENIED,
+            "memory 200 MiB");
 }
 
 static void a_global_service_counts_its_nodes(void **state)

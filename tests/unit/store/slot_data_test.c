@@ -154,7 +154,7 @@ static void a_renewal_applies_to_one_revision_only(void **state)
     int64_t task = put(w, 1);
     assert_int_equal(generation_of(w, task), task);
     finish(w, task, 1);
-    must(w, CHANGE_SERVICE_RESTART, &(struct change_service_restart){"app", "db"});
+    must(w, CHANGE_SERVICE_RESTART, &(struct change_service_restart){"app", "db", NULL, 0});
     assert_int_equal(generation_of(w, put(w, 1)), 0);
 }
 

@@ -327,7 +327,7 @@ static void the_summary_has_the_oldest_good_backup_and_counts_the_missing(void *
     (void)state;
     save("app_a", OFFSITE_LIVE);
     assert_int_equal(foresee_apply(lab.store, first_ms + HOUR_MS, CHANGE_SERVICE_RESTART,
-                                   &(struct change_service_restart){"app", "a"}, &err),
+                                   &(struct change_service_restart){"app", "a", NULL, 0}, &err),
                      0);
     save("", OFFSITE_NONE);
     offsite_report(lab.store, &admin, first_ms + HOUR_MS, &report);

@@ -19,7 +19,7 @@ static void data_in_the_volume_of_an_image_is_kept_until_it_is_renewed(void **st
     must(w, CHANGE_SLOT_CLAIM, &claim);
     for (int renews = 0; renews <= 1; renews++) {
         const struct spec spec = {.lifecycle = {.fresh_volumes = true, .unique_names = true}};
-        struct deploy_spec services[] = {{"db", spec}, {"web", spec}};
+        struct deploy_spec services[] = {{"db", spec, false, false}, {"web", spec, false, false}};
         struct deploy_request request = {
             .name = "app", .services = services, .services_n = 2, .renew_volumes = renews};
         cleanup_of(deploy_reply) struct deploy_reply reply = {0};
@@ -40,7 +40,7 @@ static void a_service_whose_only_data_is_in_the_volume_of_its_image_keeps_its_na
     const struct change_slot_claim claim = {
         .task_id = place(w, "app.db", 2, 1).id, .targets = (char *[]){"/data"}, .targets_n = 1};
     must(w, CHANGE_SLOT_CLAIM, &claim);
-    struct deploy_spec db = {"db", {.lifecycle.unique_names = true}};
+    struct deploy_spec db = {"db", {.lifecycle.unique_names = true}, false, false};
     struct deploy_request request = {.name = "app", .services = &db, .services_n = 1};
     cleanup_of(deploy_reply) struct deploy_reply reply = {0};
     kept_behaviour_apply(w->store, &request, &reply);
