@@ -9,6 +9,7 @@ import {
   button,
   confirm,
   context,
+  field,
   firstView,
   go,
   lab,
@@ -163,6 +164,138 @@ await test("update: a stack from the command line opens with its files, and keep
   await lab("w 1 rm notes");
 });
 
+const environment = async (name) => (await inspect(name)).spec.environment.sort();
+async function planAndDeploy(stack) {
+  await button("Show plan").click();
+  await button(`Deploy ${stack}`).click();
+  await see(`Deploy of ${stack} accepted`);
+}
+
+await test("a stack's history rolls it back, and Update then edits the variables and env_file that run", async () => {
+  const file = await lab(`compose memo <<<'${BLOG}      RELEASE: \${RELEASE}\n    env_file: app.env'`);
+  const release = (word) =>
+    lab(`cd "$(dirname ${file})"; printf 'COLOUR=green\\nRELEASE=${word}\\n' >.env; echo SHAPE=${word} >app.env; w 1 deploy`);
+  await release("good");
+  await release("bad");
+  await go("stacks/memo/history");
+  await see("RELEASE");
+  await button("Roll back memo to deploy 1").click();
+  await see("Returns memo to deploy 1.", "dialog");
+  await confirm("Roll back");
+  await see("rollback to deploy 1");
+  await audit("deploys");
+
+  await go("deploy/memo");
+  await button("Show variables and files").waitFor();
+  assert.equal(await field("RELEASE").count(), 0);
+  await button("Show variables and files").click();
+  assert.equal(await field("RELEASE").inputValue(), "good");
+  const odd = `a "b" 'c' $D \${E} \\n #f\\`;
+  await field("COLOUR").fill(odd);
+  await page.getByLabel("File to edit").selectOption("app.env");
+  assert.equal(await editor.inputValue(), "SHAPE=good\n");
+  await editor.fill("SHAPE=oval\n");
+  await audit("update-variables");
+  await planAndDeploy("memo");
+  assert.deepEqual(await environment("memo.app"), [`COLOUR=${odd}`, "RELEASE=good", "SHAPE=oval"]);
+  await lab("w 1 rm memo");
+});
+
+await test("a rollback that opens a site needs its own confirmation, and is refused after another deploy", async () => {
+  const site = (user) => {
+    const ingress = `{host: gate.test, port: 80${user && ", auth: staff"}}`;
+    const secret = user && "secrets: {staff: {file: staff.htpasswd}}";
+    const text = `${BLOG.replace("${COLOUR}", user || "red")}    x-wherry: {ingress: ${ingress}}\n${secret}`;
+    return lab(`cd "$(dirname "$(compose gate <<<'${text}')")"
+      echo '${user}:$2y$05$${"a".repeat(53)}' >staff.htpasswd; w 1 deploy`);
+  };
+  const rollBack = page.locator("dialog").getByRole("button", { name: "Roll back" });
+  await site("");
+  await site("ann");
+  await go("stacks/gate.app");
+  await button("Roll back gate.app").click();
+  await see("gate.test", "dialog .notice.bad");
+  assert.ok(await rollBack.isDisabled());
+  await audit("rollback");
+  await page.getByLabel("Accept 1 dangerous change").check();
+  await site("bob");
+  await rollBack.click();
+  await see("has changed since the plan, in deploy 3", "dialog");
+  await button("Cancel").click();
+  assert.equal((await inspect("gate.app")).revision, 3);
+
+  await go("stacks/gate/history");
+  await button("Roll back gate to deploy 1").click();
+  await page.getByLabel("Accept 1 dangerous change").check();
+  await confirm("Roll back");
+  assert.deepEqual(await environment("gate.app"), ["COLOUR=red"]);
+  await lab("w 1 rm gate");
+});
+
+await test("two people edit a stack: a name in use is pointed out, and an outdated plan is refused", async () => {
+  await go("deploy");
+  await page.getByLabel("Stack name").fill("shop");
+  await see("A stack named shop already exists");
+  await page.getByLabel("Stack name").fill("pair");
+  await editor.fill(`${BLOG}    deploy: {replicas: 0}\n`);
+  await page.getByLabel("Variables (.env)").fill("COLOUR=red");
+  await planAndDeploy("pair");
+  await go("deploy/pair");
+  await see("Update pair");
+  await page.getByLabel("Variables (.env)").fill("COLOUR=mine");
+  await button("Show plan").click();
+  await button("Deploy pair").waitFor();
+
+  const other = await browser.newPage();
+  await other.goto(await lab("w 1 ui -q"));
+  await other.getByText("nodes up").first().waitFor();
+  await other.goto(`${url}#/deploy/pair`);
+  await other.getByLabel("Variables (.env)").fill("COLOUR=theirs");
+  for (const name of ["Show plan", "Deploy pair"]) await other.getByRole("button", { name }).click();
+  await other.getByText("Deploy of pair accepted").waitFor();
+  await other.close();
+
+  await button("Deploy pair").click();
+  await see(/has changed since the plan, in deploy 2 by token /, ".notice.bad");
+  assert.deepEqual(await environment("pair.app"), ["COLOUR=theirs"]);
+  await page.reload();
+  assert.equal(await page.getByLabel("Variables (.env)").inputValue(), "COLOUR=theirs");
+  await lab("w 1 rm pair");
+});
+
+await test("variables that were too large to store are asked for again", async () => {
+  await go("deploy");
+  await page.getByLabel("Stack name").fill("bulk");
+  await editor.fill(`${BLOG}    deploy: {replicas: 0}\n`);
+  await page.getByLabel("Variables (.env)").fill(`COLOUR=red\n#${"0".repeat(70000)}`);
+  await planAndDeploy("bulk");
+  await page.evaluate(() => sessionStorage.removeItem("draft bulk")); // as in another browser
+  await go("deploy/bulk");
+  await see("not stored in the cluster: .env");
+  assert.ok(await button("Show plan").isDisabled());
+  await lab("w 1 rm bulk");
+});
+
+await test("a stack is restarted, stopped and started with one call each", async () => {
+  const idle = '{image: "demo/busybox:1", pull_policy: never, deploy: {replicas: 0}}';
+  await lab(`w 1 deploy -d -f "$(compose duo <<<'services: {a: ${idle}, b: ${idle}}')"`);
+  const calls = [];
+  const note = (request) => /\.act\?/.test(request.url()) && calls.push(request.postDataJSON());
+  page.on("request", note);
+  await go("stacks/duo");
+  for (const label of ["Restart", "Stop", "Start"]) {
+    await button(`${label} duo`).click();
+    await confirm(label);
+    for (const name of ["duo.a", "duo.b"]) assert.equal((await inspect(name)).stopped, label === "Stop");
+  }
+  page.off("request", note);
+  assert.deepEqual(
+    calls,
+    ["restart", "stop", "start"].map((action) => ({ names: ["duo"], action })),
+  );
+  await lab("w 1 rm duo");
+});
+
 await test("deploy: a mistake is shown at its line, in the command line's words", async () => {
   const wrong = BLOG.replace("command", "comand");
   await go("deploy");
@@ -197,11 +330,10 @@ await test("deploy: dropped files, plan, button; an update shows its diff", asyn
   await page.getByRole("link", { name: "Open blog" }).click();
   await page.evaluate(() => sessionStorage.removeItem("draft blog")); // as in another browser
   await page.getByRole("link", { name: "Update" }).click();
-  await see("not stored in the cluster: .env");
+  await see("Update blog");
   assert.equal(await editor.inputValue(), BLOG);
-  assert.ok(await button("Show plan").isDisabled());
-  await page.getByLabel("Variables").fill("COLOUR=blue");
-  await page.getByLabel("Store variables").check();
+  assert.equal(await page.getByLabel("Variables (.env)").inputValue(), "COLOUR=red\n");
+  await page.getByLabel("Variables (.env)").fill("COLOUR=blue");
   await button("Show plan").click();
   await button("Deploy blog").waitFor();
   assert.deepEqual(await page.locator(".diff > div").allTextContents(), [
@@ -232,7 +364,7 @@ await test("deployed: roll back, restart once though the answer is lost, scale b
     const real = fetch;
     window.fetch = async (path, options) => {
       const response = await real(path, options);
-      if (!path.includes("service.act")) return response;
+      if (!path.includes("stack.act")) return response;
       window.fetch = real;
       throw new TypeError("lost on the way back");
     };

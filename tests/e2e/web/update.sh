@@ -95,6 +95,9 @@ test_case "a mistake has its file and line" has 'status [1-9].* compose.yaml:7:'
 test_case "an edit of older files is refused" has 'was deployed again since' update '.revision -= 1'
 test_case "none of them changed the stack" [ "$(open_files shop | jq .revision)" = "$revision" ]
 test_case "a secret is replaced by a file of its name" has 'status 0 update +shop.web +secrets' with_file key.txt other
+test_case "a strict deploy that would undo the edits is refused, and names their author" \
+    has 'undoes what token boss changed in the web UI.*COLOR' deploy -d --strict
+test_case "and the edits stay" has COLOR=blue spec web .environment
 test_case "the stack still belongs to its directory" has 'update +shop.web' deploy -d
 
 other() { w 1 deploy -d -f "$(compose "$1" <<<"services: {a: {image: 'demo/busybox:1', deploy: {replicas: 0}, $2}}")" >/dev/null; }

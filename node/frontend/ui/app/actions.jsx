@@ -2,9 +2,9 @@
 // Buttons that change something. Each asks first, and shows a refusal in its dialog.
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { call, randomId, sleep } from "./api.js";
-import { cluster, may, update, useCall, within } from "./cluster.js";
+import { cluster, may, update, useCall, useLoad, within } from "./cluster.js";
 import { count } from "./format.js";
-import { Loaded, Problem, Steps } from "./widgets.jsx";
+import { Changes, Check, Loaded, Problem, Steps, Words } from "./widgets.jsx";
 
 const UNSURE = ["LOST", "ERR_UNKNOWN", "ERR_TIMEOUT"];
 let toastTimer;
@@ -156,6 +156,62 @@ function Dangers({ request }) {
   ));
 }
 
+/** The plan is loaded once, so that what the user has confirmed is what runs. */
+function RollbackDialog({ name, to = 0, children, ...props }) {
+  const isService = name.includes(".");
+  const foresee = () =>
+    call("service.foresee", { action: "rollback", name, revision: to }).catch((error) => {
+      // A cluster that is not fully upgraded takes a stack's name for a service's.
+      if (!isService && error.reason === "no_such_service")
+        error.message = "Rolling back a stack requires version 0.12 on all nodes.";
+      throw error;
+    });
+  const loading = useLoad((known) => known ?? foresee(), name);
+  const [confirmed, setConfirmed] = useState(false);
+  const plan = loading.data;
+  const dangers = plan?.findings.filter((f) => f.level === "dangerous").map((f) => f.message) ?? [];
+  const action =
+    plan?.index === 0 // not fully upgraded
+      ? { verb: "service.act", request: { name, action: "back", revision: to } }
+      : { request: { name, to, on_danger: confirmed ? "accept" : "refuse", planned_index: plan?.index } };
+  const target = (restores) =>
+    isService ? (to ? `revision ${to}` : "its last good revision") : restores ? `deploy ${restores}` : "its earlier settings";
+  return (
+    <Dialog {...props} {...action} form danger={dangers.length > 0} ready={!!plan && (confirmed || !dangers.length)}>
+      <Loaded from={loading}>
+        {({ restores, items, warnings, findings }) => (
+          <>
+            <p>
+              Returns {name} to {target(restores)}. Data in volumes is not restored.
+            </p>
+            {[...new Set([...dangers, ...findings.map((f) => f.message), ...warnings])].map((text) => (
+              <p key={text} class={`notice ${dangers.includes(text) ? "bad" : "warn"}`}>
+                <Words text={text} />
+              </p>
+            ))}
+            <div class="card foresight" tabindex="0" role="group" aria-label="Planned changes">
+              <div class="pad">
+                <Changes items={items.filter((item) => !dangers.includes(`${item.object}: ${item.detail}`))} />
+                {children}
+              </div>
+            </div>
+            {dangers.length > 0 && (
+              <Check value={confirmed} set={setConfirmed}>
+                Accept {count(dangers.length, "dangerous change")}
+              </Check>
+            )}
+          </>
+        )}
+      </Loaded>
+    </Dialog>
+  );
+}
+
+/** Rolls a stack back to the deploy `to`, or a service to that revision. Without `to`, the node picks the last good one. */
+export const Rollback = ({ name, subject = name, ...props }) => (
+  <Action as={RollbackDialog} verb="stack.rollback" label="Roll back" {...{ name, subject }} {...props} />
+);
+
 function Scale({ from, ...props }) {
   const [text, setText] = useState(from);
   const request = { name: props.subject, replicas: Math.trunc(+text) };
@@ -198,46 +254,35 @@ async function haltOnFullDisks(services, removing = false) {
 /** The buttons of a service, or of a stack with all its `services`. */
 export function ServiceActions({ name, services }) {
   const one = services.find((s) => s.name === name);
-  const act = (label, action, fits, text) => {
-    const request = services.filter((s) => !s.removed && fits(s)).map((s) => ({ name: s.name, action }));
-    return (
-      request.length > 0 && (
-        <Action
-          verb="service.act"
-          label={label}
-          subject={name}
-          request={request}
-          before={() => action === "stop" && haltOnFullDisks(request)}
-        >
-          {text}
-          {action === "restart" && request.map((each) => <Dangers key={each.name} request={each} />)}
-        </Action>
-      )
+  const present = services.filter((s) => !s.removed);
+  const stoppable = (s) => !s.stopped && (one || !isJob(s));
+  // `fits` only decides whether there is a button. The node chooses the services, and their order.
+  const button = (verb, target) => (label, action, fits, text) =>
+    present.some(fits) && (
+      <Action
+        {...{ verb, label }}
+        subject={name}
+        request={{ ...target, action }}
+        before={() => action === "stop" && haltOnFullDisks(present.filter(stoppable))}
+      >
+        {text}
+        {action === "restart" && <Dangers request={{ name, action }} />}
+      </Action>
     );
-  };
+  const act = button("stack.act", { names: [name] });
+  const actOnOne = button("service.act", { name });
   return (
     <>
       {one?.mode === "replicated" && (
         <Action as={Scale} verb="service.scale" label="Scale" subject={name} from={one.replicas} />
       )}
-      {one && act("Run", "run", (s) => isJob(s) && !s.stopped, "Runs the job once, now.")}
+      {one && actOnOne("Run", "run", (s) => isJob(s) && !s.stopped, "Runs the job once, now.")}
       {act("Restart", "restart", (s) => !isJob(s) && !s.stopped, "Replaces all tasks with a rolling update.")}
-      {one && act("Pause", "pause", (s) => s.state === "updating", "Pauses the rollout at its current step.")}
-      {one && act("Resume", "resume", (s) => s.state === "paused", "Resumes the paused rollout.")}
-      {one &&
-        act(
-          "Roll back",
-          "back",
-          (s) => s.revision > 1,
-          "Rolls back to the last fully deployed revision. To pick another one, use the History tab.",
-        )}
-      {act("Start", "start", (s) => s.stopped, "Starts the tasks of stopped services.")}
-      {act(
-        "Stop",
-        "stop",
-        (s) => !s.stopped && (one || !isJob(s)),
-        "Stops all tasks until you start them again. Volumes are kept.",
-      )}
+      {one && actOnOne("Pause", "pause", (s) => s.state === "updating", "Pauses the rollout at its current step.")}
+      {one && actOnOne("Resume", "resume", (s) => s.state === "paused", "Resumes the paused rollout.")}
+      {present.some((s) => !one || s.revision > 1) && <Rollback name={name} />}
+      {act("Start", "start", (s) => s.stopped && (one || !isJob(s)), "Starts the tasks of stopped services.")}
+      {act("Stop", "stop", stoppable, "Stops all tasks until you start them again. Volumes are kept.")}
       <Action
         danger
         typed

@@ -11,28 +11,37 @@ const mainOf = (files) => COMPOSE.find((name) => files.some(([path]) => path ===
 export const decode = (hex) => new TextDecoder().decode(fromHex(hex));
 export const encode = (text) => toHex(new TextEncoder().encode(text));
 
+const baseOf = ({ text = "", files = [], revision = 0 }) => JSON.stringify([text, files, revision]);
+
 /**
- * What the cluster has kept of `stack`, unless this tab has a draft that began from that same text (`base`).
+ * What the cluster has kept of `stack`, unless this tab has a draft that began from those same files (`base`).
  * `missing` names the files of the last deploy that were not kept. If the command line deployed the stack, `stored`
- * is the reply of compose.inspect, and `env` and `files` are changes to what the cluster keeps.
+ * is the reply of compose.inspect, and `env`, `values` and `files` are changes to what the cluster keeps.
  */
 export async function loadDraft(stack = "") {
   const source = stack ? await call("compose.inspect", { name: stack }) : {};
   const { text = "", files = [], missing = [], project, problem } = source;
   const stored = source.revision ? source : null;
-  const base = stored ? JSON.stringify([text, files]) : text;
+  const base = baseOf(source);
   const env = decode(files.find((f) => f.name === ".env")?.data ?? "");
   const draft = JSON.parse(sessionStorage.getItem(`draft ${stack}`));
-  const kept = stored
-    ? { text, env: "", files: [] }
-    : { text, env, files: files.filter((f) => f.name !== ".env"), store_files: files.length > 0 };
+  const kept = stored ? { text, env: "", files: [] } : { text, env, files: files.filter((f) => f.name !== ".env") };
   return { ...kept, stack, ...(draft?.base === base && draft), base, missing, project, problem, stored };
 }
 
+/** The variables and the other text files of a stack from the command line. They may be secrets. */
+export async function loadPrivate(stack, stored) {
+  const { files, variables } = await call("stack.files", { name: stack });
+  return {
+    files: files.filter((f) => stored.kept_files.includes(f.name) && encode(decode(f.data)) === f.data),
+    values: Object.fromEntries(variables.map(({ key, value }) => [key, value])),
+  };
+}
+
 /** Drafts may hold passwords, so they last only as long as the tab. */
-export function saveDraft(stack = "", { text, env, files, base, pull, stack: named }) {
+export function saveDraft(stack = "", { text, env, values, files, base, pull, stack: named }) {
   try {
-    sessionStorage.setItem(`draft ${stack}`, JSON.stringify({ text, env, files, base, pull, stack: named }));
+    sessionStorage.setItem(`draft ${stack}`, JSON.stringify({ text, env, values, files, base, pull, stack: named }));
   } catch {
     // The storage is full. The draft is still on the screen.
   }
@@ -40,12 +49,12 @@ export function saveDraft(stack = "", { text, env, files, base, pull, stack: nam
 
 export const dropDraft = (stack = "") => sessionStorage.removeItem(`draft ${stack}`);
 
-/** After a deploy. The tab holds on to whatever the cluster has not kept: variables, files, or a text too large. */
+/** After a deploy. The tab holds on to whatever the cluster has not kept, such as files that are too large. */
 export async function keepRest(stack, draft) {
   if (draft.stored) return;
   const kept = await post("v1/compose.inspect", { name: stack }).catch(() => null);
   if (kept?.text === draft.text && !kept.missing.length) dropDraft(stack);
-  else saveDraft(stack, { ...draft, stack, pull: false, base: kept?.text ?? draft.text });
+  else saveDraft(stack, { ...draft, stack, pull: false, base: baseOf(kept ?? { text: draft.text }) });
 }
 
 async function walk(entry, path, found) {
@@ -101,11 +110,15 @@ export async function withFiles(draft, found) {
   return next;
 }
 
-/** Plan or deploy. Resolves to the last compose.progress; `onText` gets the output meanwhile. */
-export async function send({ env, files, base, missing, project, problem, stored, ...draft }, deploy, onText) {
-  const request = stored
-    ? { ...draft, deploy, files, variables: env, revision: stored.revision }
-    : { ...draft, deploy, files: env ? [...files, { name: ".env", data: encode(env) }] : files };
+const ESCAPES = { "\\": "\\\\", '"': '\\"', $: "\\$", "\n": "\\n" };
+const envLine = ([name, value]) => `${name}="${value.replace(/[\\"$\n]/g, (c) => ESCAPES[c])}"\n`;
+
+/** Plan, or deploy the confirmed `plan`. Resolves to the last compose.progress; `onText` gets the output meanwhile. */
+export async function send({ env, values = {}, files, base, missing, project, problem, stored, ...draft }, plan, onText) {
+  const inputs = stored
+    ? { files, variables: Object.entries(values).map(envLine).join("") + env, revision: stored.revision }
+    : { files: env ? [...files, { name: ".env", data: encode(env) }] : files };
+  const request = { ...draft, ...inputs, deploy: !!plan, planned_index: plan?.index };
   if (new Blob([JSON.stringify(request)]).size > BODY_MAX) throw new Error(TOO_LARGE);
   const { job } = await call("compose.start", request);
   for (;;) {

@@ -75,6 +75,7 @@ const TONES = {
     "ended",
     "canceled",
     "skipped",
+    "replaced",
     "note",
     "keep",
     "leave",

@@ -278,6 +278,16 @@ export const Diff = ({ lines }) =>
     </div>
   );
 
+/** The items of a plan, or of a deploy in the history. */
+export const Changes = ({ items }) =>
+  items.map((item) => (
+    <div>
+      <State is={item.action} /> <b>{item.object}</b>
+      <small>{item.detail}</small>
+      <Diff lines={item.diff ?? []} />
+    </div>
+  ));
+
 /** What a plan does to tasks. */
 export const Steps = ({ items }) => (
   <Table

@@ -1,9 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // Paste or drop a Compose file, see the plan, deploy it.
 import { useEffect, useRef, useState } from "preact/hooks";
-import { cluster, useLoad } from "../cluster.js";
-import { decode, dropDraft, droppedFiles, encode, keepRest, loadDraft, saveDraft, send, withFiles } from "../draft.js";
+import { cluster, may, useLoad } from "../cluster.js";
+import {
+  decode,
+  dropDraft,
+  droppedFiles,
+  encode,
+  keepRest,
+  loadDraft,
+  loadPrivate,
+  saveDraft,
+  send,
+  withFiles,
+} from "../draft.js";
 import { Editor } from "../editor.jsx";
+import { Field } from "../form.jsx";
 import { Card, Check, Empty, Head, Loaded, Problem } from "../widgets.jsx";
 import { lineOf, Output, Plan, readPlan, Rollout } from "./plan.jsx";
 
@@ -34,7 +46,8 @@ function Form({ name, first }) {
   const [{ busy, error, text = "", failed, plan, deployed }, setResult] = useState({});
   const { stored } = draft;
   const main = stored?.file ?? "compose.yaml";
-  const others = stored?.files ?? [];
+  const [opened, setOpened] = useState(null); // the result of loadPrivate(), once the user has asked for it
+  const others = [...(stored?.files ?? []), ...(opened?.files ?? [])];
   const [chosen, setShown] = useState(main);
   const shown = others.some((f) => f.name === chosen) ? chosen : main; // an update may have dropped its include
   const area = useRef(null),
@@ -52,7 +65,7 @@ function Form({ name, first }) {
     setResult(failed ? { failed, text } : {});
   }
 
-  // Of the other Compose files, the draft has only those that were edited.
+  // Of the other files, the draft has only those that were edited.
   const shownText = shown === main ? draft.text : decode([...draft.files, ...others].find((f) => f.name === shown).data);
   const edit = (value) =>
     change(
@@ -61,16 +74,21 @@ function Form({ name, first }) {
         : { files: [...draft.files.filter((f) => f.name !== shown), { name: shown, data: encode(value) }] },
     );
   const added = draft.files.filter((file) => !others.some((f) => f.name === file.name));
+  const hasPrivate = stored?.kept_files.length > 0 || stored?.kept_variables.length > 0;
+  const open = () => loadPrivate(name, stored).then(setOpened, (failure) => setResult({ error: failure }));
+  const target = plan?.stack ?? draft.stack;
+  const isTaken = !deployed && target !== name && cluster.services.some((s) => s.stack === target);
 
   async function run(deploy) {
     setResult({ busy: true });
     try {
-      const progress = await send(draft, deploy, (output) => setResult({ busy: true, text: output }));
+      const progress = await send(draft, deploy && plan, (output) => setResult({ busy: true, text: output }));
       const result = { text: progress.text, failed: progress.status !== 0 };
       if (!result.failed && !deploy) result.plan = await readPlan(progress);
       if (!result.failed && deploy) {
         result.deployed = plan.stack;
         dropDraft(name);
+        setOpened(null);
         await keepRest(plan.stack, draft);
         if (stored) setDraft(await loadDraft(name).catch(() => draft));
       }
@@ -120,6 +138,12 @@ function Form({ name, first }) {
         </p>
       )}
       {stored && <Kept stored={stored} />}
+      {isTaken && !busy && (
+        <p class="notice warn">
+          A stack named {target} already exists, and this file would replace its Compose file. Choose another name, or{" "}
+          <a href={`#/deploy/${target}`}>update {target}</a>.
+        </p>
+      )}
       {missing.length > 0 && (
         <p class="notice warn">
           The last deploy used files that are not stored in the cluster: {missing.join(", ")}. Add them again.{" "}
@@ -148,6 +172,11 @@ function Form({ name, first }) {
               <button type="button" onClick={() => picker.current.click()}>
                 Add files
               </button>
+              {hasPrivate && !opened && may("stack.files") && (
+                <button type="button" onClick={open}>
+                  Show variables and files
+                </button>
+              )}
               {!draft.text && !name && (
                 <button type="button" onClick={() => change({ text: EXAMPLE })}>
                   Example
@@ -185,6 +214,15 @@ function Form({ name, first }) {
                 ))}
               </div>
             )}
+            {Object.entries({ ...opened?.values, ...draft.values }).map(([key, value]) => (
+              <Field
+                key={key}
+                label={key}
+                rows={value.includes("\n") ? 3 : undefined}
+                value={value}
+                set={(typed) => change({ values: { ...draft.values, [key]: typed } })}
+              />
+            ))}
             <label>
               {stored ? "Variables to change" : "Variables (.env)"}
               <textarea
@@ -201,11 +239,6 @@ function Form({ name, first }) {
               {offered("adopt", "Take over a stack that was deployed from another location")}
               {offered("keep_data", "Keep existing volume data")}
               {offered("yes", "Replace or delete the data listed in the plan")}
-              {!stored && (draft.env || draft.files.length > 0) && (
-                <Check value={draft.store_files} set={(on) => change({ store_files: on })}>
-                  Store variables and files for the next update (unencrypted)
-                </Check>
-              )}
             </div>
             <button class={plan ? "" : "primary"} disabled={!!cluster.lost || missing.length > 0}>
               Show plan

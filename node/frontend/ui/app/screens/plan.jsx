@@ -5,7 +5,7 @@ import { cluster } from "../cluster.js";
 import { goToLine } from "../editor.jsx";
 import { count } from "../format.js";
 import { specDiff } from "../spec.js";
-import { Diff, Name, State, Steps, Table } from "../widgets.jsx";
+import { Changes, Name, State, Steps, Table } from "../widgets.jsx";
 import { Ready } from "./stacks.jsx";
 
 const OF_TASKS = ["place", "replace", "move", "stop", "wait"];
@@ -37,7 +37,8 @@ function diffOf({ action, object, detail, settings_only }, project, running) {
   if (action === "create") return specDiff({}, after);
   if (action !== "update") return [];
   const lines = specDiff(comparable(running.find((s) => s.name === object)?.spec), after);
-  return settings_only ? lines : lines.filter((line) => detail.split(/[,;] /).includes(line.field));
+  const fields = detail.replace(/ \([^)]*\)/g, "").split(/[,;] /); // as in "image, environment (A, B)"
+  return settings_only ? lines : lines.filter((line) => fields.includes(line.field));
 }
 
 export async function readPlan(progress) {
@@ -47,6 +48,7 @@ export async function readPlan(progress) {
   const running = exists ? (await call("service.list", { name: project.name }, { whole: true })).services : [];
   return {
     stack: project.name,
+    index: progress.index,
     items: items.map((item) => ({ ...item, diff: diffOf(item, project, running) })),
   };
 }
@@ -57,15 +59,7 @@ export function Plan({ items }) {
   return (
     <>
       {!items.some((item) => CHANGES.includes(item.action)) && <p>All services are up to date.</p>}
-      {items
-        .filter((item) => !OF_TASKS.includes(item.action) && !OF_SURVIVAL.includes(item.action))
-        .map((item) => (
-          <div>
-            <State is={item.action} /> <b>{item.object}</b>
-            <small>{item.detail}</small>
-            <Diff lines={item.diff} />
-          </div>
-        ))}
+      <Changes items={items.filter((item) => !OF_TASKS.includes(item.action) && !OF_SURVIVAL.includes(item.action))} />
       {steps.length > 0 && (
         <details open={steps.length <= 8}>
           <summary>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a service's screen shows besides tasks, logs and graphs.
 import { useState } from "preact/hooks";
-import { Action } from "../actions.jsx";
+import { Rollback } from "../actions.jsx";
 import { call, fromHex } from "../api.js";
 import { cluster, useCall, useLoad } from "../cluster.js";
 import { count, moment, serviceState, span } from "../format.js";
@@ -29,7 +29,8 @@ async function lastWords(name) {
 // What service.why says of one node's fitness, or of a task on a lost node, follows from the service's own problem.
 const isDetail = (item) => ["no", "waits"].includes(item.state) || (!!item.node && item.reason === "node_down");
 
-const isProblem = (item) => item.reason !== "autoscaled" && !["sleeping", "waking", "awake"].includes(item.state);
+const isProblem = (item) =>
+  item.reason !== "autoscaled" && !["sleeping", "waking", "awake", "rollout"].includes(item.state);
 
 function stateOf({ object, node, state, reason }) {
   if (state === "no") return "unsuitable";
@@ -135,19 +136,13 @@ export function History({ name }) {
         r.current ? (
           <span class="mark">current</span>
         ) : (
-          <Action
-            verb="service.act"
-            label="Roll back"
-            subject={`${name} to revision ${r.revision}`}
-            request={{ name, action: "back", revision: r.revision }}
-          >
-            Deploys this revision's settings as a new revision.
+          <Rollback name={name} to={r.revision} subject={`${name} to revision ${r.revision}`}>
             <Diff
               lines={specDiff(all.at(-1).spec, r.spec)
                 .filter((line) => line.field !== "replicas")
                 .map(mask)}
             />
-          </Action>
+          </Rollback>
         )
       }
     >

@@ -22,6 +22,7 @@ import {
   Tabs,
   Words,
 } from "../widgets.jsx";
+import { Deploys } from "./deploys.jsx";
 import { Egress } from "./egress.jsx";
 import { Events } from "./events.jsx";
 import { GitOrigin, useGitSource } from "./git_origin.jsx";
@@ -236,7 +237,7 @@ function Detail({ name, tab, routes, stack: { services, state } }) {
           Runs: one && isJob(one) && <Runs name={name} />,
           Logs: <Logs name={name} />,
           Graphs: <Graphs name={name} />,
-          History: one && <History name={name} />,
+          History: one ? <History name={name} /> : <Deploys name={name} />,
           Settings: one && (
             <>
               <Egress name={name} />
