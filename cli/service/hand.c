@@ -130,7 +130,8 @@ static int act_on_all(struct cli *cli, const struct hand_options *o, const char 
         &(struct rollout_request){.filter = done.services_n == 1 ? done.services[0] : "",
                                   .names = (const char *const *)done.services,
                                   .names_n = done.services_n,
-.is_scale = str_equal(action, "start"), .timeout_ms = o->timeout_ms,
+                                  .is_scale = str_equal(action, "start"),
+                                  .timeout_ms = o->timeout_ms,
                                   .what = what},
         err);
 }

@@ -188,6 +188,15 @@ static bool only_gains_description(const struct spec *old, const struct spec *ne
     return !record_equal(&spec_type, old, new) && record_equal(&spec_type, &named, new);
 }
 
+/* A deploy of what an automatic rollback has restored ends the report of the failure. */
+static bool only_clears_failure(const struct service *old, const struct service *new)
+{
+    struct service cleared = *old; /* shallow */
+    cleared.rollout_message = new->rollout_message;
+    cleared.modified_index = new->modified_index;
+    return record_equal(&service_type, &cleared, new);
+}
+
 static bool has_changed_sidecar(const struct plan_states *states, const struct service *service)
 {
     struct service *all;
@@ -254,7 +263,7 @@ static void compare_service(struct plan_reply *reply, const struct change_stack_
         add(reply, "scale", object, "", detail);
     } else if (new->weights_n != old->weights_n) {
         add(reply, "update", object, "", "weight from the file; no tasks are replaced");
-    } else if (new->modified_index != old->modified_index &&
+    } else if (new->modified_index != old->modified_index && !only_clears_failure(old, new) &&
                !only_gains_description(&old->spec, &new->spec)) {
         add(reply, "update", object, "", "settings that need no restart");
         reply->items[reply->items_n - 1].settings_only = true;

@@ -194,6 +194,38 @@ static int next_of_deploy(struct daemon *d, const struct content *given, const c
     return content_next(d, &filled, stack, ret_add, ret_same, err);
 }
 
+static bool holds_given(struct daemon *d, const char *source, const struct content *given,
+                        const char *stack)
+{
+    cleanup_free char *name = content_row_name(given->kind, source);
+    cleanup_of(content) struct content row = {0};
+    const struct seal_key *key = NULL;
+    struct err ignored;
+    return str_starts(source, given->base) && source[strlen(given->base)] == '@' &&
+           store_find(d->store, TABLE_CONTENT, name, &row) == 0 && str_equal(row.stack, stack) &&
+           (given->kind == CONTENT_CONFIG || keys_current(d->trust->keys, &key, &ignored) == 0) &&
+           same_content(key, &row, given);
+}
+
+/* After a rollback, a service has an older version. It keeps that while its file has the same
+ * content. Returns that version, or NULL. */
+static const char *find_kept_version(struct daemon *d, const struct service *live,
+                                     const struct content *given)
+{
+    if (!given || given->generate != 0 || live->id == 0 || live->removed)
+        return NULL;
+    const bool is_config = given->kind == CONTENT_CONFIG;
+    const struct content_ref *refs = is_config ? live->spec.configs : live->spec.secrets;
+    for (size_t i = 0; i < (is_config ? live->spec.configs_n : live->spec.secrets_n); i++)
+        if (holds_given(d, refs[i].source, given, live->stack))
+            return refs[i].source;
+    cleanup_free char ***sources = route_contents(&live->spec, given->kind);
+    for (size_t i = 0; sources[i]; i++)
+        if (holds_given(d, *sources[i], given, live->stack))
+            return *sources[i];
+    return NULL;
+}
+
 /* The version that @base stands for in this deploy, as a new string. */
 static int version_of(struct daemon *d, const struct deploy_request *r, struct content_adds *adds,
                       enum content_kind kind, const char *base, char **ret, struct err *err)
@@ -227,12 +259,16 @@ static int version_of(struct daemon *d, const struct deploy_request *r, struct c
     return 0;
 }
 
+/* @live is all zeros if the service is new. */
 static int resolve_refs(struct daemon *d, const struct deploy_request *r, struct content_adds *adds,
-                        enum content_kind kind, struct content_ref *refs, size_t n, struct err *err)
+                        const struct service *live, enum content_kind kind,
+                        struct content_ref *refs, size_t n, struct err *err)
 {
     for (size_t i = 0; i < n; i++) {
-        char *source = NULL;
-        int rv = version_of(d, r, adds, kind, str_or_empty(refs[i].source), &source, err);
+        const char *base = str_or_empty(refs[i].source);
+        const char *kept = find_kept_version(d, live, find_given(r, kind, base));
+        char *source = kept ? str_copy(kept) : NULL;
+        int rv = kept ? 0 : version_of(d, r, adds, kind, base, &source, err);
         if (rv < 0)
             return rv;
         free(refs[i].source);
@@ -248,15 +284,21 @@ int contents_resolve(struct daemon *d, struct deploy_request *request,
     int rv = 0;
     for (size_t i = 0; i < request->services_n && rv == 0; i++) {
         struct spec *spec = &request->services[i].spec;
-        rv = resolve_refs(d, request, &adds, CONTENT_CONFIG, spec->configs, spec->configs_n, err);
+        cleanup_free char *title = str_printf("%s.%s", str_or_empty(request->name),
+                                              str_or_empty(request->services[i].name));
+        cleanup_of(service) struct service live = {0};
+        if (request->contents_n > 0 && store_find(d->store, TABLE_SERVICE, title, &live) < 0)
+            live = (struct service){0};
+        rv = resolve_refs(d, request, &adds, &live, CONTENT_CONFIG, spec->configs, spec->configs_n,
+                          err);
         if (rv == 0)
-            rv = resolve_refs(d, request, &adds, CONTENT_SECRET, spec->secrets, spec->secrets_n,
-                              err);
+            rv = resolve_refs(d, request, &adds, &live, CONTENT_SECRET, spec->secrets,
+                              spec->secrets_n, err);
         for (enum content_kind kind = CONTENT_CONFIG; kind <= CONTENT_SECRET; kind++) {
             cleanup_free char ***sources = route_contents(spec, kind);
             for (size_t k = 0; sources[k] && rv == 0; k++) {
                 struct content_ref ref = {.source = *sources[k]};
-                rv = resolve_refs(d, request, &adds, kind, &ref, 1, err);
+                rv = resolve_refs(d, request, &adds, &live, kind, &ref, 1, err);
                 *sources[k] = ref.source;
             }
         }

@@ -7,9 +7,9 @@
  * change of the cluster key seals small keys anew, not what they protect. What a version is bound
  * to, "kind name@version", is authenticated with it.
  *
- * A deploy comes with what its file says, by name. contents_resolve() compares that with the newest
- * version there is, so that only another content is another version, and writes into the specs
- * which version they have.
+ * A deploy comes with what its file says, by name. contents_resolve() compares that with the
+ * version that each service has, and then with the newest, so that only another content is another
+ * version, and writes into the specs which version they have.
  *
  * Loop thread.
  */

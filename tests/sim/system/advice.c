@@ -11,8 +11,8 @@ static bool find_step(const char *advice, struct step *step)
             step->action->effects & WITH_FILE)
             continue;
         for (int i = 0; i < STACKS * SERVICES * NODES; i++) {
-            step->about =
-                (struct placeholders){i % STACKS, i / STACKS % SERVICES, i / STACKS / SERVICES, 0};
+            step->about = (struct placeholders){i % STACKS, i / STACKS % SERVICES,
+                                                i / STACKS / SERVICES, 0, false};
             buf_reset(&text);
             placeholders_fill(step->action->text, &step->about, &text);
             if (str_starts(text.data, advice) &&

@@ -79,6 +79,9 @@ _Noreturn void play(const struct story *story, FILE *script, bool verbose);
 /* Carry a copy of @drawn out, if that finds an object. */
 void play_step(const struct step *drawn);
 
+/* Write the file of the earlier step @deploy again, and return its plan. The caller frees it. */
+struct user_command *play_plan_again(const struct step *deploy);
+
 /* Print a line of that script. */
 void tell(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 

@@ -32,6 +32,8 @@
     X(ROLLBACK_WHOLE, 12, 50, "a rollback ends at one deploy")                                     \
     X(ROLLBACK_TARGET, 40, 90, "a rollback ends at the right deploy")                              \
     X(ROLLBACK_SPEC, 40, 100, "a rollback restores the whole definition")                          \
+    X(ROLLBACK_PLAN, 3, 100, "after a rollback, the old files plan no change")                     \
+    X(SIDECAR_KEPT, 3, 100, "an old task keeps its sidecar")                                       \
     X(UNASKED_STOP, 15, 50, "a stop that nobody asked for leaves a task")                          \
     X(NOT_PAUSED, 500, 100, "no task stays paused")                                                \
     X(OWN_STACK, 30, 100, "a tenant reaches only its own stack")                                   \
@@ -39,6 +41,7 @@
     X(QUOTA_ENFORCED, 5, 100, "a task runs in the cgroup of its quota")                            \
     X(PREVIEW_APART, 20, 100, "a preview has its own data and variables")                          \
     X(AS_PLANNED, 300, 50, "a deploy does what its plan said")                                     \
+    X(NO_CHANGE, 1, 100, "a plan without changes changes nothing")                                 \
     X(DEPLOY_TRUTHFUL, 500, 100, "a deploy reports its result")                                    \
     X(RECOVERED, 500, 100, "a service runs, or status says why not")
 
@@ -110,8 +113,10 @@ struct watcher {
 #define WATCHERS(X)                                                                                \
     X(plan_watcher)                                                                                \
     X(rollback_watcher)                                                                            \
+    X(old_files_watcher)                                                                           \
     X(once_watcher)                                                                                \
     X(data_watcher)                                                                                \
+    X(pod_watcher)                                                                                 \
     X(layer_watcher)                                                                               \
     X(tenant_watcher)                                                                              \
     X(recovery_watcher)                                                                            \
@@ -196,6 +201,10 @@ bool guarantees_have_spared(int stack, int role, int64_t release);
 /* The arguments of the plan that comes just before a deploy, and its result (checks/plan.c). */
 #define PLAN_ARGUMENTS "plan --adopt --format :{action}:{object}:{node}:{settings_only}:{detail}"
 void guarantees_on_plan(const struct step *step, const struct user_command *plan);
+
+/* Return the first line of the @output of such a plan that changes something, or NULL. With
+ * @skips_work, changes of the migration and the job do not count. */
+const char *guarantees_find_change(const char *output, bool skips_work);
 
 /* Judge the start of @box, which may be of any stack (checks/tenant.c). */
 void guarantees_on_any_start(const struct box *box);

@@ -161,7 +161,7 @@ bool intent_choose(struct step *step)
     static struct placeholders last;
     if (step->follows && !(step->action->effects & WITH_FILE) && !step->trespasses)
         step->about =
-            (struct placeholders){last.stack, last.service, last.node, step->about.number};
+            (struct placeholders){last.stack, last.service, last.node, step->about.number, false};
     if (step->is_blind ? !is_allowed_number(step->action, &step->about)
                        : !find_object(step, step->action->needs | step->needs))
         return false;

@@ -26,7 +26,7 @@
     X(ASKED_END, "A migration is stopped halfway only if")                                         \
     X(ASKED_RETRY, "A deploy, rollback, restart or `rollout resume` asks for its revision")        \
     X(KEPT_REVISION, "A task with writable storage [keeps its revision]")                          \
-    X(MIXED, "A service that was added later")                                                     \
+    X(MIXED, "A service that was removed by hand, was rolled back separately")                     \
     X(UNJUDGED, "A release counts as working if it had no task to run")                            \
     X(ASKED_STOP, "A command asks for the services that it changes to stop")                       \
     X(LOST_NODE, "A node that has counted as lost stops the tasks")                                \

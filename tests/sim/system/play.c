@@ -313,16 +313,28 @@ static struct user_command *start(const struct step *s, const char *directory, c
     return c;
 }
 
+static struct user_command *run_plan(const struct step *s, const char *directory)
+{
+    struct user_command *plan =
+        start(s, directory,
+              s->file.is_partial                   ? PLAN_ARGUMENTS " --service <name>"
+              : strstr(s->action->text, "--prune") ? PLAN_ARGUMENTS " --prune"
+                                                   : PLAN_ARGUMENTS);
+    run_until(NEVER, plan);
+    return plan;
+}
+
+struct user_command *play_plan_again(const struct step *deploy)
+{
+    cleanup_free char *directory = write_file(deploy);
+    return run_plan(deploy, directory);
+}
+
 static void run_command(const struct step *s)
 {
     cleanup_free char *directory = s->action->effects & WITH_FILE ? write_file(s) : str_copy("/");
     if (s->plans) {
-        struct user_command *plan =
-            start(s, directory,
-                  s->file.is_partial                   ? PLAN_ARGUMENTS " --service <name>"
-                  : strstr(s->action->text, "--prune") ? PLAN_ARGUMENTS " --prune"
-                                                       : PLAN_ARGUMENTS);
-        run_until(NEVER, plan);
+        struct user_command *plan = run_plan(s, directory);
         guarantees_on_plan(s, plan);
         user_command_free(plan);
     }

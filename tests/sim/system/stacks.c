@@ -94,7 +94,7 @@ static const struct feature_row {
     {35, 0, SERVICE, "secrets: [password]",
      "secrets: {password: {name: <stack>_password, x-wherry: {generate: 16}}}"},
     {35, 0, SERVICE, "networks: [default, back]",
-     "networks: {back: {name: <stack>_back, enable_ipv6: true, internal: true}}"},
+     "networks: {back: {name: <stack>_back, enable_ipv6: true, internal: <internal>}}"},
     {90, JOBS, WHERRY, "schedule: \"@every 30s\"", NULL},
     {30, JOBS, WHERRY, "concurrency: replace", NULL},
     {30, JOBS, WHERRY, "deadline: 10s", NULL},
@@ -217,6 +217,8 @@ static void fill_one(const char *at, const struct placeholders *v, struct buf *o
         buf_printf(out, "%d", 512 << v->number);
     else if (str_starts(at, "<port>"))
         buf_printf(out, "%d", stack_port(v->stack, v->service));
+    else if (str_starts(at, "<internal>"))
+        buf_puts(out, v->is_open ? "false" : "true");
     else if (str_starts(at, "<node>"))
         buf_printf(out, "n%d", v->node + 1);
     else
@@ -389,7 +391,8 @@ void stack_write(const struct stack_file *file, struct buf *out)
     write_volumes(file, out);
     for (int i = 0; i < features_n; i++)
         if (used & FEATURE(i) && features[i].top) {
-            const struct placeholders values = {.stack = file->stack, .number = file->release};
+            const struct placeholders values = {
+                .stack = file->stack, .number = file->release, .is_open = file->is_network_open};
             placeholders_fill(features[i].top, &values, out);
             buf_putc(out, '\n');
         }

@@ -82,6 +82,7 @@ struct stack_file {
     bool is_pushed;  /* git deploys it, with variables of its own */
     bool is_partial; /* only the service @selected is deployed, with those that it needs */
     int selected;
+    bool is_network_open; /* its second network is not internal */
     int guess; /* if not 0, the file has nothing but a try at what the tenant must not get */
     struct service_file services[SERVICES];
 };
@@ -121,10 +122,11 @@ bool service_parse(const char *name, int *ret_stack, int *ret_service);
 
 /* What the placeholders of a text stand for. */
 struct placeholders {
-    int stack;   /* <stack> */
-    int service; /* <name> and <data>, and with the stack <service>, <volume> and <port> */
-    int node;    /* <node> */
-    int number;  /* <n>; <tasks> and <mib> are quotas that grow with it */
+    int stack;    /* <stack> */
+    int service;  /* <name> and <data>, and with the stack <service>, <volume> and <port> */
+    int node;     /* <node> */
+    int number;   /* <n>; <tasks> and <mib> are quotas that grow with it */
+    bool is_open; /* the opposite of <internal> */
 };
 
 /* Append @text to @out, with its placeholders filled in. */

@@ -90,6 +90,7 @@ static void draw_service(struct author *a, struct stack_file *file, int role)
     s->present |= a->theme->roles & 1U << role || (role == JOB && a->actions_n[JOBS] > 0);
     if ((role == JOB || role == MIGRATE) && chance(a, role == JOB ? 70 : 50))
         s->starts_ms = role == JOB ? 12000 : 8000;
+    s->present |= role == SIDECAR && a->theme->sidecar_percent && chance(a, 50);
     s->release = file->release;
     s->names_volume = chance(a, 60);
     const bool needs_storage = role == WORKER && a->theme->roles & 1U << WORKER && chance(a, 70);
@@ -150,6 +151,10 @@ static void draw_changes(struct author *a, struct stack_file *file)
         a->has_heir[file->stack] ^= true;
         file->services[DB].release = file->release;
     }
+    if (a->theme->sidecar_percent && chance(a, a->theme->sidecar_percent)) {
+        file->services[SIDECAR].present ^= true;
+        file->services[SIDECAR].release = file->release;
+    }
     for (s = file->services; s < file->services + SERVICES; s++)
         if (s->defect != WORKS || chance(a, 60))
             s->release = file->release;
@@ -163,6 +168,8 @@ static void draw_numbers(struct author *a, struct stack_file *file)
         db->copies = db->copies == 2 ? 1 : 2;
     if (!app->storage && chance(a, 35))
         app->replicas = 1 + below(a, REPLICAS_MAX);
+    if (a->theme->is_calm && chance(a, 40))
+        file->is_network_open ^= true;
 }
 
 static void draw_defect(struct author *a, struct stack_file *file)
@@ -172,6 +179,8 @@ static void draw_defect(struct author *a, struct stack_file *file)
         victim = &file->services[JOB];
     if (a->theme->roles & (1U << JOB | 1U << MIGRATE) && chance(a, 40))
         victim = &file->services[a->theme->roles & 1U << JOB ? JOB : MIGRATE];
+    if (a->theme->sidecar_percent && file->services[SIDECAR].present && chance(a, 30))
+        victim = &file->services[SIDECAR];
     for (struct service_file *s = file->services; s < file->services + SERVICES; s++)
         s->defect = s->release == file->release ? WORKS : s->defect;
     if (victim->release == file->release &&
@@ -204,7 +213,7 @@ static struct stack_file draw_next_file(struct author *a, int stack)
     for (int role = 0; role < SERVICES; role++)
         if (service_file_has(&services[role], "configs:")) /* its text has the file's release */
             services[role].release = file->release;
-    services[APP].release = services[MIGRATE].release = services[SIDECAR].release =
+    services[APP].release = services[MIGRATE].release =
         MAX(services[APP].release, services[MIGRATE].present ? services[MIGRATE].release : 0);
     file->guess = stack == TENANT && chance(a, 30) ? 1 + below(a, guesses_n - 1) : 0;
     draw_defect(a, file);

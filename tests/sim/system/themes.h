@@ -22,6 +22,7 @@ struct theme {
     int hasty_percent;            /* of the commands, which nobody waits for */
     int copies_percent;           /* of the named volumes, which have two copies */
     int heir_percent;             /* of the releases, which give storage to another service */
+    int sidecar_percent;          /* of the releases, which add or remove the sidecar */
     int long_percent;             /* of the faults, which last for over half a minute; 0: few */
     bool is_calm;                 /* no fault is aimed at a command, and all faults are short */
     bool is_about_tenant;

@@ -52,7 +52,7 @@ static char *draw_text(const char *name)
         {"label", "zone=z<n>"},
     };
     const struct placeholders values = {(int)below(STACKS), (int)below(SERVICES),
-                                        (int)below(NODES + 1), (int)below(10)};
+                                        (int)below(NODES + 1), (int)below(10), false};
     struct buf text = BUF_INIT;
     size_t i = below(ARRAY_SIZE(texts));
     for (size_t tries = below(5) ? ARRAY_SIZE(texts) : 0;

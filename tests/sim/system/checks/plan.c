@@ -17,6 +17,7 @@ static struct {
     char *output;
     struct service_list_reply services;
     struct task_list_reply tasks;
+    char *networks;
     int converted;  /* the role whose volume gets another number of copies, or ANY */
     bool is_alone;  /* nothing else could change the stack's services */
     bool is_steady; /* nor the places of its tasks */
@@ -44,8 +45,38 @@ static void on_planned_deploy(const struct stack_file *file, const struct step *
     planned.is_steady &= census_is_well(file->stack);
 }
 
+const char *guarantees_find_change(const char *output, bool skips_work)
+{
+    static const char *const actions[] = {":create:", ":update:", ":scale:", ":remove:"};
+    for (const char *line = output; *line; line = strchrnul(line, '\n'), line += *line != '\0')
+        for (size_t i = 0; i < ARRAY_SIZE(actions); i++) {
+            if (!str_starts(line, actions[i]))
+                continue;
+            const char *name = line + strlen(actions[i]);
+            name += strcspn(name, ".:");
+            if (!skips_work || !(str_starts(name, ".migrate:") || str_starts(name, ".job:")))
+                return line;
+        }
+    return NULL;
+}
+
+/* Returns NULL if the cluster does not answer. */
+static char *list_networks(const struct step *step)
+{
+    struct user_command *c =
+        user_command_run(step->machine, "network ls --format {name}:{subnet}:{subnet6}:{internal}");
+    char *networks = c->status == 0 ? str_copy(c->output) : NULL;
+    user_command_free(c);
+    return networks;
+}
+
 void guarantees_on_plan(const struct step *step, const struct user_command *plan)
 {
+    free(planned.networks);
+    planned.networks =
+        plan->status == 0 && planned.is_steady && !guarantees_find_change(plan->output, false)
+            ? list_networks(step)
+            : NULL;
     free(planned.output);
     record_release(&service_list_reply_type, &planned.services);
     record_release(&task_list_reply_type, &planned.tasks);
@@ -174,6 +205,24 @@ static void judge_home(int stack, int role, const struct permit *permit)
                   volume->name, volume->node);
 }
 
+/* The plan has shown no change. */
+static void judge_sameness(const struct step *step)
+{
+    cleanup_free char *networks = list_networks(step);
+    const char *changed = networks && !str_equal(networks, planned.networks) ? "a network" : NULL;
+    for (size_t i = 0; i < census.services.services_n; i++) {
+        const struct service_info *now = &census.services.services[i];
+        const struct service_info *before = find_listed(&planned.services, now->name);
+        if (str_equal(now->stack, stack_names[step->about.stack]) && !now->removed &&
+            now->spec.autoscale.max == 0 && !now->spec.sidecar &&
+            (!before || !record_equal(&spec_type, &before->spec, &now->spec)))
+            changed = now->name;
+    }
+    if (violates(CHECK_NO_CHANGE, !changed, NULL))
+        violation("deploy-changes-unplanned", "the plan shows no change, but %s has changed",
+                  changed);
+}
+
 static bool is_refusal(int status)
 {
     return status == EXIT_INVALID || status == EXIT_EXISTS || status == EXIT_DENIED ||
@@ -202,6 +251,8 @@ static void judge_plan(const struct user_command *c)
     if (c->status != 0 || planned.status != 0)
         return;
     const bool is_certain = planned.is_alone && planned.is_steady;
+    if (is_certain && planned.networks)
+        judge_sameness(c->step);
     judge_ended_tasks(stack, permit_unless(is_certain, stack, APP));
     for (int role = 0; role < SERVICES; role++) {
         if (places_at_once(&c->step->file))

@@ -85,6 +85,9 @@ static bool has_obstacle(int stack, int role)
         found |= service_file_has(file, demands[i]);
     for (int machine = 0; machine < NODES; machine++)
         found |= !census_node(machine) || !str_equal(census_node(machine)->availability, "active");
+    /* A pod is updated as one, and its old tasks get no new sidecar. */
+    if (role == SIDECAR || role == APP)
+        found |= has_defect(stack, APP) || has_defect(stack, SIDECAR);
     if (needed == MIGRATE) {
         found |= !census_has_completed(stack, MIGRATE);
         needed = releases_any(stack, MIGRATE)->needs;

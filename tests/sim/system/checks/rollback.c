@@ -17,13 +17,13 @@ struct lineup {
 };
 
 static struct undo_state {
-    struct lineup worked;   /* the last that was seen to work, if no person has gone back since */
-    struct lineup target;   /* what @worked was at the last deploy that changed something */
-    int deploys;            /* that may have changed something since @worked */
-    bool is_exact;          /* only one deploy lies between @target and now */
-    struct lineup first;    /* that each service has been seen to run */
-    struct lineup before;   /* the last rollback */
-    bool is_alone;          /* nothing else was changing the stack's files then */
+    struct lineup worked; /* the last that was seen to work, if no person has gone back since */
+    struct lineup target; /* what @worked was at the last deploy that changed something */
+    int deploys;          /* that may have changed something since @worked */
+    bool is_exact;        /* only one deploy lies between @target and now */
+    struct lineup first;  /* that each service has been seen to run */
+    struct lineup before; /* the last rollback */
+    bool is_alone;        /* nothing else was changing the stack's files then */
     bool was_spared[SERVICES][RELEASES_MAX]; /* it ran no task, or its failures were ignored */
 } undo[STACKS];
 
@@ -184,8 +184,8 @@ static void judge_target(int stack, int role, int release, int before)
     if (!holds && release == before)
         permit = permit_find(PERMIT(MIXED), OF_SERVICE(stack, role));
     if (violates(CHECK_ROLLBACK_TARGET, holds && !is_defective, permit))
-        violation("rollback-misses-target", "%s goes from release %d to %d, and %d has worked", role_title(stack, role),
-                  before, release, target);
+        violation("rollback-misses-target", "%s goes from release %d to %d, and %d has worked",
+                  role_title(stack, role), before, release, target);
 }
 
 static void judge_rollback(const struct user_command *c)
