@@ -27,14 +27,14 @@ struct hand_options {
 static const struct arg_option hand_options[] = {
     ARG_OPTION(struct hand_options, ARG_FLAG, detach, 'd', "detach", NULL, "do not wait"),
     ARG_OPTION(struct hand_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
-               "how long to wait (default 5m)"),
+               "how long to wait (default 5m without progress)"),
     ARG_END,
 };
 
 static const struct arg_option restart_options[] = {
     ARG_OPTION(struct hand_options, ARG_FLAG, detach, 'd', "detach", NULL, "do not wait"),
     ARG_OPTION(struct hand_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
-               "how long to wait (default 5m)"),
+               "how long to wait (default 5m without progress)"),
     ARG_OPTION(struct hand_options, ARG_FLAG, yes, 'y', "yes", NULL,
                "do not ask if a service would lose data"),
     ARG_END,

@@ -144,7 +144,7 @@ const struct command command_rollback = {
             ARG_OPTION(struct rollback_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
                        "only show what would change"),
             ARG_OPTION(struct rollback_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
-                       "how long to wait (default 5m)"),
+                       "how long to wait (default 5m without progress)"),
             ARG_OPTION(struct rollback_options, ARG_FLAG, yes, 'y', "yes", NULL,
                        "do not ask if a service would lose data or its protection"),
             STRICT_OPTION(struct rollback_options),

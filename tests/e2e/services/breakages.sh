@@ -263,6 +263,6 @@ test_case "the corrected port is notified as resolved" wait_for 30 "it" resolved
 test_case "a task that is healthy again is notified as resolved" wait_for 30 "it" resolved app.turns-unhealthy
 test_case "a failed update shows its log and the way back" says "no config.*wherry rollback app.rollout" \
     eval "deploy '  rollout: {<<: *base, $(sh 'echo no config; exit 1')}' 2>&1 | tr '\n' ' '; false"
-test_case "rollback of a stack undoes its last deploy" prints 'app.rollout  1/1 running' w 1 rollback app
+test_case "rollback of a stack undoes its last deploy" prints 'app.rollout  2/2 running$' w 1 rollback app
 test_case "the history says that the deploy has failed and was undone" prints 'failed, undone +rollout: command' w 1 history app
 finish
