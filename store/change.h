@@ -467,9 +467,8 @@ struct project_key {
 
 /* The key of the files of a recorded deploy, sealed again. */
 struct record_key {
-    int64_t record_id;
-    int64_t expected_index; /* modified_index of the row it was in */
-    struct sealed key;
+    struct sealed before; /* a rollback gives it to another record too */
+    struct sealed key;    /* empty if @before cannot be decrypted */
 } RECORD(record_key);
 
 /* The cluster key is made, replaced (its generation is the next one) or locked or unlocked. Refused

@@ -68,8 +68,10 @@ void sites_refound(struct apply *apply, const struct sealed *site_key);
 
 /* --- stored_project.c ---------------------------------------------------------------------- */
 
-/* Give @stack a copy of @given in place of the project that it has. ERR_TOOBIG. */
-int stored_project_set(struct stack *stack, const struct sealed_project *given, struct err *err);
+/* Give @stack a copy of @given in place of the project that it has. Fails with ERR_TOOBIG, or with
+ * ERR_CONFLICT if an earlier cluster key has encrypted it. */
+int stored_project_set(struct apply *apply, struct stack *stack, const struct sealed_project *given,
+                       struct err *err);
 
 /* --- apply_node.c -------------------------------------------------------------------------- */
 

@@ -196,7 +196,9 @@ static char *name_record_key(const void *row)
 static void add_record_key(struct change_key_set *change, const void *row, struct sealed value)
 {
     const struct deploy_record *record = row;
-    LIST_ADD(change->records) = (struct record_key){record->id, record->modified_index, value};
+    struct record_key resealed = {.key = value};
+    record_copy(&sealed_type, &record->files.stored.key, &resealed.before);
+    LIST_ADD(change->records) = resealed;
 }
 
 static const struct sealed *find_record_key(const struct change_key_set *change, const void *row)
@@ -204,7 +206,7 @@ static const struct sealed *find_record_key(const struct change_key_set *change,
     const struct deploy_record *record = row;
     for (size_t i = 0; i < change->records_n; i++) {
         const struct record_key *r = &change->records[i];
-        if (r->record_id == record->id && r->expected_index == record->modified_index)
+        if (record_equal(&sealed_type, &r->before, &record->files.stored.key))
             return &r->key;
     }
     return NULL;
@@ -249,7 +251,7 @@ const struct sealed_value sealed_values[SEALED_KINDS] = {
     /* It has the same label, because the migration to records cannot encrypt. */
     [SEALED_RECORD_KEY] = {
         TABLE_DEPLOY_RECORD, offsetof(struct deploy_record, files.stored.key), "project key",
-        "stack", .is_dispensable = true, .is_restored = true,
+        "stack", .is_dispensable = true, .lists_lost = true, .is_restored = true,
         .name = name_record_key, .add = add_record_key, .find = find_record_key,
         .clear = clear_record_files},
 };

@@ -37,6 +37,9 @@ struct sealed_value {
     const char *remedy;
     /* If key rotation cannot re-encrypt such a value, it drops the value instead of failing. */
     bool is_dispensable;
+    /* The change lists each such value as an empty one. So a value that it lacks is newer than the
+     * rotation, which is then refused. */
+    bool lists_lost;
     /* When the cluster is restored from a file, the restore keeps this kind of value or handles it
      * specially. It drops the values of all other kinds. */
     bool is_restored;

@@ -36,6 +36,8 @@ int sealing_rotate(struct store *store, enum sealed_kind kind, const struct seal
         if (sealing_open(now, kind, name, value, &plain, &why) == 0) {
             sealing_close(next, kind, name, plain.data ? plain.data : "", plain.len, &resealed);
             of->add(change, row, resealed);
+        } else if (of->lists_lost) {
+            of->add(change, row, resealed);
         } else if (!of->is_dispensable) {
             rv = err_set(err, why.code, "cannot decrypt %s%s%.80s with the cluster key; %s",
                          of->noun, *name ? " " : "", name,

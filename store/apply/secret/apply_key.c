@@ -62,13 +62,14 @@ static int reseal_row(struct apply *apply, const struct sealed_value *kind,
         return 0;
     }
     const struct sealed *next = kind->find(change, row);
-    if (!kind->is_dispensable && (!next || next->generation != change->keys.generation)) {
+    if (kind->is_dispensable ? !next && kind->lists_lost
+                             : !next || next->generation != change->keys.generation) {
         cleanup_free char *name = kind->name(row);
         return err_set(
             err, next ? ERR_INVALID : ERR_CONFLICT, "%s%s%s %s", kind->noun, *name ? " " : "", name,
             next ? "is not encrypted with the new key" : "was modified concurrently; try again");
     }
-    if (next) {
+    if (next && (next->data.len > 0 || !kind->lists_lost)) {
         record_release(&sealed_type, value);
         record_copy(&sealed_type, next, value);
     } else {

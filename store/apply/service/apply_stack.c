@@ -200,7 +200,7 @@ static int deploy_stack(struct deploy *deploy, struct err *err)
         return err_set(err, ERR_TOOBIG, "the stack's source is too large (limit %d KiB)",
                        STACK_SOURCE_MAX >> 10);
     /* With records, recording_end() takes the files from there. */
-    if (stored_project_set(stack, &deploy->change->stored, err) < 0 ||
+    if (stored_project_set(apply, stack, &deploy->change->stored, err) < 0 ||
         set_inputs(stack, &deploy->change->inputs, err) < 0)
         return err->code;
     bytes_set(&stack->source, deploy->change->source.data, deploy->change->source.len);

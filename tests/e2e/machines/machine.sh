@@ -126,7 +126,7 @@ machines:
   a: $a
   b: {host: $b, pool: edge}
   c: {host: $c, availability: pause}
-settings: {rebalance: off, backup: {keep: 3}}
+settings: {rebalance: off, safe_deploys: on, backup: {keep: 3}}
 registries:
   $PREFIX.9:5000: {plain_http: true, username: ci, password_env: PASSWORD}
 notifiers:
@@ -142,6 +142,7 @@ edit() { sed -i "$1" "$home/cluster.yaml"; }
 plan="update machine b: label zone=x, label pool=edge
 update machine c: availability pause
 update setting rebalance: off
+update setting safe_deploys: on
 update setting backup.keep: 3
 add registry $PREFIX.9:5000: login, plain_http
 add notifier hook: webhook"

@@ -21,7 +21,7 @@ static void a_written_file_reads_the_same(void **state)
     cleanup_buf struct buf text = BUF_INIT;
     (void)state;
     parse("\xef\xbb\xbfmachines:\r\n  a:\r\n  b: {role: Witness, labels: [k=, n=null, 'c=#:']}\r\n"
-          "settings: {rebalance: NO, backup: {schedule: '@daily', keep: 2}}\r\n"
+          "settings: {rebalance: NO, safe_deploys: Yes, backup: {schedule: '@daily', keep: 2}}\r\n"
           "registries: {'https://Index.Docker.io/v1/': {mirrors: 'http://m'}}\r\n"
           "notifiers: {n: {to: ['!r: \"x\"'], wake: true}}\r\n",
           &first);
@@ -31,6 +31,7 @@ static void a_written_file_reads_the_same(void **state)
     assert_non_null(strstr(text.data, "  a:\n    host: a\n"));
     assert_non_null(strstr(text.data, "role: witness\n"));
     assert_non_null(strstr(text.data, "rebalance: off\n"));
+    assert_non_null(strstr(text.data, "safe_deploys: on\n"));
     assert_non_null(strstr(text.data, "  docker.io:\n"));
 }
 
