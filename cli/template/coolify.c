@@ -7,6 +7,7 @@
  */
 #include "base/base.h"
 #include "base/text/text_file.h"
+#include "cli/compose/compose_reader.h"
 #include "cli/template/catalog.h"
 #include "cli/template/generate_secrets.h"
 #include "cli/template/template.h"
@@ -212,6 +213,25 @@ struct own_variables {
     const struct yaml *environment;
 };
 
+static const char *on_masked_variable(void *data, const char *name)
+{
+    const struct app_template *app = data;
+    for (size_t i = 0; i < app->given_n; i++)
+        if (str_equal(app->variables[i].key, name) && *app->variables[i].value)
+            return "given";
+    return template_get(app, name);
+}
+
+/* True if the template leaves a '$' in @text for later. One in a user's value is a character. */
+static bool is_expanded_later(struct app_template *app, const char *text)
+{
+    cleanup_buf struct buf out = BUF_INIT;
+    struct err ignored;
+    const struct compose_scope scope = {.get = on_masked_variable, .data = app};
+    return compose_interpolate(text, &scope, &out, &ignored) < 0 ||
+           strchr(str_or_empty(out.data), '$');
+}
+
 /* Health checks and commands use the service's own variables as if they were in .env. */
 static void on_command_text(void *data, struct yaml *scalar)
 {
@@ -225,7 +245,7 @@ static void on_command_text(void *data, struct yaml *scalar)
             cleanup_free char *name = entry_of(own->environment, i, &value);
             cleanup_free char *expanded =
                 value && str_equal(name, use.name) ? template_interpolate(own->app, value) : NULL;
-            if (expanded && *expanded && !strchr(expanded, '$'))
+            if (expanded && *expanded && !is_expanded_later(own->app, value))
                 template_set(own->app, name, expanded);
         }
 }

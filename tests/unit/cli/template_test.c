@@ -245,6 +245,19 @@ static void coolify_becomes_a_project(void **state)
     assert_int_equal(mode_of("out/files/dir"), 0755);
 }
 
+static void coolify_commands_get_the_users_values(void **state)
+{
+    (void)state;
+    template_set(&app, "PW", "Pa$sword$");
+    app.given_n = 1;
+    assert_int_equal(coolify(WEB
+                             "    environment: ['OWN=${PW}', 'URL=db://u:${PW}@db', 'LATE=$$PW']\n"
+                             "    command: [run, '${OWN}', '${URL}', '${LATE:-}']\n"),
+                     0);
+    has(content_of("out/.env"), "\nOWN='Pa$sword$'\nURL='db://u:Pa$sword$@db'\n");
+    assert_null(template_get(&app, "LATE"));
+}
+
 static void required_variables_are_listed(void **state)
 {
     (void)state;
@@ -488,6 +501,7 @@ int main(void)
         CASE(the_users_values_win_and_arrive_unchanged),
         CASE(the_users_values_are_not_expanded_inside_others),
         CASE(coolify_becomes_a_project),
+        CASE(coolify_commands_get_the_users_values),
         CASE(required_variables_are_listed),
         CASE(empty_variables_and_unknown_generators_get_warnings),
         CASE(what_would_read_or_write_elsewhere_is_refused),
