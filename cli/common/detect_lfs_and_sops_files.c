@@ -2,15 +2,11 @@
 #include "cli/common/detect_lfs_and_sops_files.h"
 
 #include "base/base.h"
-#include "base/reason.h"
 #include "cli/common/files_scan.h"
 #include "cli/compose/compose.h"
-
-#define LFS_MAGIC "version https://git-lfs.github.com/spec/"
+#include "cli/compose/lfs_pointer.h"
 
 enum {
-    LFS_POINTER_MIN = 120, /* bytes */
-    LFS_POINTER_MAX = 150,
     SETTINGS_BYTES_MAX = 1 << 20,
     SETTINGS_FILES_MAX = 200,
 };
@@ -38,18 +34,12 @@ const char *placeholder_files_report_lfs(struct compose_project *project,
     cleanup_buf struct buf text = BUF_INIT;
     for (size_t i = 0; i < scan->set.n; i++) {
         const struct fileset_entry *e = &scan->set.entries[i];
-        if (e->kind != FILESET_FILE || e->size < LFS_POINTER_MIN || e->size > LFS_POINTER_MAX ||
-            !str_starts(read_entry(scan, e, &text), LFS_MAGIC))
+        if (e->kind != FILESET_FILE || e->size < LFS_POINTER_MIN || e->size > LFS_POINTER_MAX)
             continue;
-        char *message = str_printf("%.60s would get only the Git LFS pointer of %.80s; commit the "
-                                   "file without LFS, or leave it out",
-                                   what, e->path);
-        LIST_ADD(project->read.findings) =
-            (struct deploy_finding){.level = DEPLOY_DANGEROUS,
-                                    .reason = str_copy(reason_name(REASON_LFS_POINTER)),
-                                    .object = str_copy(project->name),
-                                    .message = message};
-        return message;
+        read_entry(scan, e, &text);
+        const char *message = lfs_pointer_report(project, &text, what, e->path);
+        if (message)
+            return message;
     }
     return NULL;
 }

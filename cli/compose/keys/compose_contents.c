@@ -9,6 +9,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "cli/compose/compose_recorded_inputs.h"
+#include "cli/compose/lfs_pointer.h"
 #include "store/network/route.h"
 #include "store/secret/secret_variable.h"
 
@@ -295,6 +296,15 @@ static struct compose_content *find(struct reader *r, enum content_kind kind, co
     return NULL;
 }
 
+static void warn_of_lfs_pointer(struct reader *r, const struct compose_content *def,
+                                const struct buf *text)
+{
+    cleanup_free char *what = str_printf("%s %s", word_of(def->content.kind), def->key);
+    const char *message = lfs_pointer_report(&r->project, text, what, def->file);
+    if (message)
+        compose_warn(r, def->source_at, "%s", message);
+}
+
 static int read_source_file(struct reader *r, const struct compose_content *def, struct buf *out)
 {
     cleanup_free char *path = compose_path(r, def->source_at, def->file);
@@ -311,6 +321,8 @@ static int read_source_file(struct reader *r, const struct compose_content *def,
         compose_error(r, def->source_at, "%.200s", err.msg);
     else
         compose_inputs_add_file(r->options->inputs, STORED_PRIVATE, path, out);
+    if (rv == 0)
+        warn_of_lfs_pointer(r, def, out);
     if (rv == 0 && def->content.kind == CONTENT_SECRET && !compose_sops_secret(r, def, out))
         rv = ERR_INVALID;
     if (rv == 0 && def->content.kind == CONTENT_CONFIG && sops_is_encrypted(out->data, out->len))

@@ -228,6 +228,10 @@ STAGED_RUN(git_holds_a_commit_that_mounts_an_lfs_pointer)
     expect(lines(succeeds(N1, "git ls"), "keys.env as sops has encrypted it"));
     git_push("app", NULL, str_printf(files, ", volumes: ['./logo.png:/logo.png:ro']", 0));
     expect(lines(exits(1, N1, "git sync app"), "LFS pointer of logo.png.*--force"));
+    git_push("app", NULL,
+             str_printf("configs: {logo: {file: logo.png}}\n%s",
+                        str_printf(files, ", configs: [logo]", 0)));
+    expect(lines(exits(1, N1, "git sync app"), "config logo .*LFS pointer of logo.png.*--force"));
 }
 
 /* --- work that a commit would cut off --------------------------------------------------------- */
