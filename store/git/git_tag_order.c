@@ -107,6 +107,18 @@ static bool parse(const char *pattern, const char *tag, struct version *ret)
     return true;
 }
 
+/* "v2026-backup" is no more a release than "v2-old". Applying a change depends on the order of
+ * tags, but not on their kind, so this is not part of read_number(). */
+static bool is_year_with_word(const struct version *v)
+{
+    if (!follows_v(v->tag, v->number) || v->suffix - v->number != YEAR_DIGITS || *v->suffix != '-')
+        return false;
+    const char *end = v->suffix + 1;
+    while (is_letter(*end))
+        end++;
+    return end > v->suffix + 1 && !is_digit(*end);
+}
+
 enum git_tag_kind git_version_kind(const char *pattern, const char *tag)
 {
     struct version v;
@@ -114,7 +126,7 @@ enum git_tag_kind git_version_kind(const char *pattern, const char *tag)
         return GIT_TAG_RELEASE;
     if (!parse(pattern, tag, &v))
         return GIT_TAG_OTHER;
-    if (!v.is_prerelease || strstr(pattern, "*[-"))
+    if (!(v.is_prerelease || is_year_with_word(&v)) || strstr(pattern, "*[-"))
         return GIT_TAG_RELEASE;
     cleanup_free char *release = str_printf("%.*s%s", (int)(v.suffix - tag), tag, v.metadata);
     return fnmatch(pattern, release, 0) == 0 ? GIT_TAG_PRERELEASE : GIT_TAG_RELEASE;

@@ -64,6 +64,10 @@ static void the_highest_release_is_chosen(void **state)
         {"v*", "v1.9 v2.0rc1 v2.0b2 v2.0.dev1 v2.0.0.RC1 v2-old v2fa v2.0-1", "v1.9"},
         {"v*", "v1.2.3+build-9 v1.2.3+build-10 v1.2.4-rc.1+x v1.2.2", "v1.2.3+build-10"},
         {"v*", "v1.2+9 v1.2.1 v1.02.0 v1", "v1.2.1"},
+        {"v*", "v1.2.0 v2026-backup", "v1.2.0"},
+        {"v*", "v2025 v2026 v2027-backup", "v2026"},
+        {"v*", "v1040-fe12ab3 v1041-ab34cd5", "v1041-ab34cd5"},
+        {"v*-lts", "v2025-lts v2026-lts v2027", "v2026-lts"},
         {"v1.*", "v1.9.0 v1.10.0 v1.11.0-rc1 v2.0.0", "v1.10.0"},
         {"*", "v1.9.0 1.10.0 latest backup-2026 3rdparty", "1.10.0"},
         {"*", "release-1.9 release-1.10 stable", "release-1.10"},
@@ -92,6 +96,7 @@ static void a_source_keeps_the_tag_that_an_older_release_chose(void **state)
     check_choice("v*", "v2.0-beta1", "v1.10 v2.0-beta1 v3.0-alpha", "v2.0-beta1");
     check_choice("v*", "v2.0-beta1", "v1.10 v2.0-beta1 v2.0", "v2.0");
     check_choice("v*", "v1.0-acme", "v1.0-acme v1.1-acme", "v1.1-acme");
+    check_choice("v*", "v2025-lts", "v2025-lts v2026-lts", "v2026-lts");
     check_choice("*", "stable", "1.0 stable", "stable");
     check_choice("r-*", "r-ant", "r-ant r-bee", "r-bee");
     check_choice("*", "release-5.0", "1.0 release-5.0", "release-5.0");
