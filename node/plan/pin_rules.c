@@ -2,6 +2,8 @@
 #include "node/plan/pin_rules.h"
 
 #include "base/base.h"
+#include "base/reason.h"
+#include "base/text/shorten_message.h"
 #include "runtime/image/format/image_name.h"
 
 static bool has_digest(const char *image)
@@ -68,6 +70,22 @@ int pin_conclude(const char *image, enum pin_way way, const struct pin_found *fo
     }
     *ret_warning = warn(image, found, false);
     return 0;
+}
+
+int pin_refuse(const char *service, const char *image, const char *registry, const struct err *why,
+               struct err *err)
+{
+    cleanup_free char *start = str_printf("service %.40s: ", service);
+    cleanup_free char *advice =
+        str_printf("; if it is private, run 'wherry image registry login %.40s'", registry);
+    if (why->code == ERR_NOTFOUND)
+        return err_set_reason(err, why->code, REASON_NO_SUCH_IMAGE, image,
+                              "%sthe registry has no image %.130s%s", start, image, advice);
+    /* What the registry said may be shortened, what to do is not. Its own advice is left out. */
+    cleanup_free char *cause = str_printf("%.*s", (int)strcspn(why->msg, ";"), why->msg);
+    char shortened[sizeof(err->msg)];
+    str_shorten(shortened, sizeof(shortened) - strlen(start) - strlen(advice), cause);
+    return err_set_from(err, why, why->code, "%s%s%s", start, shortened, advice);
 }
 
 int pin_name(const char *image, const char *digest, char **ret_name, struct err *err)

@@ -59,6 +59,11 @@ struct pin_found {
 int pin_conclude(const char *image, enum pin_way way, const struct pin_found *found,
                  char ret_digest[72], char **ret_warning, struct err *err);
 
+/* Fail the deploy of @service because @registry has answered @why for @image, and advise a login.
+ * Returns the code of @why. */
+int pin_refuse(const char *service, const char *image, const char *registry, const struct err *why,
+               struct err *err);
+
 /* "docker.io/library/web@sha256:…" of an image and a digest. The caller frees it. ERR_INVALID: it
  * is no name of an image. */
 int pin_name(const char *image, const char *digest, char **ret_name, struct err *err);

@@ -327,16 +327,7 @@ static int refuse(const char *service, const char *image, const struct err *why,
     if (why->code == ERR_INVALID || !registry_of(image, registry))
         return err_set_from(err, why, why->code, "service %.63s: %.160s", str_or_empty(service),
                             why->msg);
-    /* What the registry said may be cut, what to do is not. */
-    if (why->code == ERR_NOTFOUND)
-        return err_set_reason(err, why->code, REASON_NO_SUCH_IMAGE, image,
-                              "service %.40s: the registry has no image %.130s; if it is private, "
-                              "run 'wherry image registry login %.40s'",
-                              str_or_empty(service), image, registry);
-    return err_set_from(
-        err, why, why->code,
-        "service %.40s: %.110s; if it is private, run 'wherry image registry login %.40s'",
-        str_or_empty(service), why->msg, registry);
+    return pin_refuse(str_or_empty(service), image, registry, why, err);
 }
 
 static int conclude_one(struct pins *p, const char *service, struct lookup *l, char **ret_name,

@@ -150,6 +150,24 @@ static void one_architecture_counts(void **state)
     assert_false(pin_arch_is_one(nodes, 3, "amd64"));
 }
 
+static void a_login_is_advised_once(void **state)
+{
+    struct err why, err;
+    (void)state;
+    err_set(&why, ERR_DENIED,
+            "r.test:5000/team/app:1: registry r.test:5000 requires authentication; run 'wherry "
+            "image registry login r.test:5000'");
+    assert_int_equal(pin_refuse("web", "r.test:5000/team/app:1", "r.test:5000", &why, &err),
+                     ERR_DENIED);
+    assert_string_equal(err.msg, "service web: r.test:5000/team/app:1: registry r.test:5000 "
+                                 "requires authentication; if it is private, run 'wherry image "
+                                 "registry login r.test:5000'");
+    err_set(&why, ERR_DENIED, "r.test/%s/%s/%s: registry r.test denied access", HEX, HEX, HEX);
+    pin_refuse("web", "image", "r.test", &why, &err);
+    assert_non_null(strstr(
+        err.msg, " denied access; if it is private, run 'wherry image registry login r.test'"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -157,6 +175,7 @@ int main(void)
         cmocka_unit_test(a_digest_is_not_asked_for),
         cmocka_unit_test(what_is_deployed_stays),
         cmocka_unit_test(members_and_registry_are_weighed),
+        cmocka_unit_test(a_login_is_advised_once),
         cmocka_unit_test(names_have_no_tag),
         cmocka_unit_test(one_architecture_counts),
     };
