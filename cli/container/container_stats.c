@@ -154,6 +154,16 @@ static void print_once(struct cli *cli, const struct container_stats_reply *repl
     fflush(stdout);
 }
 
+static void note_other_nodes(struct cli *cli)
+{
+    cleanup_of(status_reply) struct status_reply status = {0};
+    struct err ignored; /* the readings are right without the note */
+    if (cli_call(cli, "cluster.status", &(struct empty){0}, &status, &ignored) == 0 &&
+        status.nodes > 1)
+        cli_warn("showing only the containers on node %s; use --node for another",
+                 str_or_empty(status.node));
+}
+
 static int run_stats(struct cli *cli, const void *options, int words_n, char **words,
                      struct err *err)
 {
@@ -166,6 +176,8 @@ static int run_stats(struct cli *cli, const void *options, int words_n, char **w
     int rv = read_all(cli, o->node, words_n, words, &before, err);
     if (rv < 0)
         return rv;
+    if (words_n == 0 && !o->node && !cli->json && !cli->format)
+        note_other_nodes(cli);
     progress_init(&progress, stdout);
     sleep_ms(FIRST_MS);
     for (;;) {
@@ -193,7 +205,8 @@ const struct command command_container_stats = {
     .usage = "[--no-stream] [--node NAME] [--json] [CONTAINER...]",
     .summary = "show CPU, memory, disk and network usage of containers",
     .details = "Show the kernel's resource usage counters every second, for the given containers\n"
-               "or for all running containers on the node. --json has more fields.\n\n"
+               "or for all running containers on one node: this one, or the one given by --node.\n"
+               "--json has more fields.\n\n"
                "  CPU        percentage of one core\n"
                "  MEMORY     memory in use, excluding inactive file cache\n"
                "  THROTTLED  how often the CPU limit throttled the container\n"

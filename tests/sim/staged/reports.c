@@ -147,3 +147,13 @@ STAGED_RUN(ps_says_how_long_a_stop_may_take)
     succeeds(N1, "stop app");
     expect(!strstr(succeeds(N1, "ps -a"), "up to"));
 }
+
+STAGED_RUN(container_stats_says_which_node_it_shows)
+{
+    form_cluster_of(1);
+    expect(!lines(succeeds(N1, "container stats --no-stream"), "--node"));
+    start_and_join(N2, N1);
+    expect(lines(succeeds(N1, "container stats --no-stream"), "only .* node n1.*--node"));
+    expect(!lines(succeeds(N1, "container stats --no-stream --node n1"), "--node"));
+    expect(!lines(succeeds(N1, "container stats --no-stream --json"), "--node"));
+}
