@@ -120,8 +120,9 @@ static const struct command network_rm = {
     .name = "rm",
     .usage = "NAME...",
     .summary = "remove networks that no service uses",
-    .details = "Remove networks that were created manually. A stack's networks are removed with\n"
-               "the stack, unless other stacks use them; remove those with this command.",
+    .details = "Remove networks that were created manually, or that have left a stack's Compose\n"
+               "file. A stack's networks are removed with the stack, unless other stacks use\n"
+               "them; remove those with this command.",
     .examples = "  wherry network rm proxy\n",
     .words_min = 1,
     .words_max = -1,

@@ -16,6 +16,7 @@ enum {
     NETWORKS_MAX = 20000,
     LINK_NAME_MAX = 15, /* IFNAMSIZ - 1 */
     LEVEL_SHARED_NETWORKS = 10,
+    LEVEL_REMOVE_UNUSED = 12, /* a stack's network can be removed before the stack */
 };
 
 static int check_name(const char *name, struct err *err)
@@ -385,13 +386,19 @@ void networks_delete_of_stack(struct apply *apply, int64_t stack_id)
 
 static int remove_network(struct apply *apply, const struct network *network, struct err *err)
 {
-    if (has_stack(apply, network))
+    const bool is_owned = has_stack(apply, network);
+    if (is_owned && store_level(apply->store) < LEVEL_REMOVE_UNUSED)
         return err_set_reason(
             err, ERR_DENIED, REASON_IN_USE, network->name,
             "network %s belongs to a stack and can only be removed with it, by 'wherry rm STACK'",
             network->name);
     cleanup_free char *service = user_of(apply, network);
     cleanup_free char *task = service ? NULL : task_in(apply, network);
+    if (is_owned && (service || task))
+        return err_set_reason(err, ERR_DENIED, REASON_IN_USE, network->name,
+                              "network %s belongs to a stack and is in use by %s; take it out of "
+                              "the Compose file and deploy, or run 'wherry rm STACK'",
+                              network->name, service ? service : task);
     if (service || task)
         return err_set_reason(err, ERR_CONFLICT, REASON_IN_USE, network->name,
                               "network %s is in use by %s; remove or disconnect that first",

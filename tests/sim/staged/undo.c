@@ -165,6 +165,24 @@ STAGED_RUN(a_rollback_restores_a_scheduled_job_and_a_network)
     expect(lines(succeeds(N1, "history app 3"), "app_default +network: internal"));
 }
 
+STAGED_RUN(a_rollback_restores_a_network_that_was_removed)
+{
+    form_cluster_of(1);
+    for (int i = 0; i < 2; i++) {
+        const char *network = i == 0 ? "old" : "new";
+        compose("app",
+                "networks: {%s: {internal: true}}\nservices: {a: {image: a, networks: [%s]}}",
+                network, network);
+        succeeds(N1, DEPLOY " --prune");
+        pass_time(11000);
+    }
+    expect(lines(exits(6, N1, "network rm app_new"), "in use by app.a"));
+    succeeds(N1, "network rm app_old");
+    expect(!lines(succeeds(N1, "network ls"), "app_old"));
+    succeeds(N1, "rollback app");
+    expect(lines(succeeds(N1, "network inspect app_old"), "\"internal\": ?true"));
+}
+
 STAGED_RUN(a_rollback_leaves_a_volume_one_writer)
 {
     form_cluster_of(1);
