@@ -421,6 +421,17 @@ await test("a dropped folder names the stack, and its files are mounted; the tab
   assert.match(await editor.inputValue(), /^services:/m);
 });
 
+await test("an added file gets the directory that the Compose file gives it", async () => {
+  await go("deploy");
+  await editor.fill(`${BLOG}    volumes: ["./files/x.ini:/etc/x.ini:ro", ./a/y.ini:/a, ./b/y.ini:/b]\n`);
+  await page
+    .locator("input[type=file]")
+    .setInputFiles(["x.ini", "y.ini"].map((name) => ({ name, mimeType: "text/plain", buffer: Buffer.from("a=1\n") })));
+  await button("Remove files/x.ini").click();
+  await button("Remove y.ini").click();
+  await editor.fill("");
+});
+
 await test("upkeep on a phone: remove a volume, pause a node, run a job, save a log", async () => {
   await lab("w 3 volume create spare");
   await page.setViewportSize({ width: 390, height: 844 });

@@ -153,6 +153,9 @@ services: {app: {image: "demo/busybox:1", pull_policy: never, deploy: {replicas:
 secrets: {pass: {x-wherry: {generate: 32}}}')"`);
   await row(/^gen_pass.*generated for stack gen.*Change/).waitFor();
   await audit("secrets-key");
+  await button("Change gen_pass").click();
+  await see("change it in the database first", "dialog");
+  await confirm("Cancel");
 });
 
 await test("backups: a target is added only after its key was saved, and that key opens it", async () => {

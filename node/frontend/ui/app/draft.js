@@ -80,10 +80,20 @@ async function textOf(file) {
     .replaceAll("\r\n", "\n");
 }
 
-/** A file picker gives no directory, so a bare name stands for the only kept file that has it. */
-function keptPath(stored, name) {
-  const same = stored?.kept_files.filter((path) => path.split("/").pop() === name) ?? [];
-  return same.length === 1 && !stored.files.some((f) => f.name === name) ? same[0] : name;
+/** The words of a Compose file that may be paths inside its directory. */
+const pathsIn = (text) =>
+  text
+    .split(/[\s"',:=[\]{}]+/)
+    .map((word) => word.replace(/^\.\//, ""))
+    .filter((word) => !/^[/~]|\$|\.\.\//.test(word));
+
+/** A file picker gives no directory, so a bare name stands for the only kept file, or path in `text`, that has it. */
+function fullPath({ stored, text }, name) {
+  if (stored?.files.some((f) => f.name === name)) return name;
+  const named = (paths) => [...new Set(paths)].filter((path) => path.split("/").pop() === name);
+  const kept = named(stored?.kept_files ?? []);
+  const same = kept.length ? kept : named(pathsIn(text));
+  return same.length === 1 ? same[0] : name;
 }
 
 /** `draft` with `found` in it. A folder that has a Compose file is the project itself, and names the stack. */
@@ -94,12 +104,13 @@ export async function withFiles(draft, found) {
   const isProject = found.every(([path]) => path.startsWith(`${top}/`)) && mainOf(inside);
   const main = draft.stored?.file ?? mainOf(isProject ? inside : found);
   const next = { ...draft, ...(isProject && { files: [], env: "" }) };
-  for (const [name, file] of isProject ? inside : found) {
+  // The Compose file comes first, because it says where the others belong.
+  for (const [name, file] of [...(isProject ? inside : found)].sort(([a], [b]) => (b === main) - (a === main))) {
     if (name === main || (found.length === 1 && !draft.text && /\.ya?ml$/.test(name)))
       next.text = await textOf(file);
     else if (name === ".env" && !draft.stored) next.env = await textOf(file);
     else {
-      const path = isProject ? name : keptPath(draft.stored, name);
+      const path = isProject ? name : fullPath(next, name);
       next.files = [
         ...next.files.filter((f) => f.name !== path),
         { name: path, data: toHex(new Uint8Array(await file.arrayBuffer())) },

@@ -49,6 +49,12 @@ function SecretForm({ old, ...props }) {
       {!old && (
         <Field label="Name" required hint="A Compose file uses it as a secret with external: true." {...bind("name")} />
       )}
+      {old?.generated && (
+        <p class="notice warn">
+          If this is a database's password, change it in the database first. A database keeps the password of its first
+          start.
+        </p>
+      )}
       {!file && (
         <>
           <Field label="Value" {...(v.lines ? { rows: 5 } : { type: "password", onPaste })} {...bind("value")} />
