@@ -9,18 +9,20 @@
 
 /* --- the log --------------------------------------------------------------------------------- */
 
-#define TOO_LARGE "exceed the limit of 'wherry ingress set --max-header-size'"
+#define TOO_LARGE   "exceed the limit of 'wherry ingress set --max-header-size'"
+#define BAD_HEADERS "it repeats Transfer-Encoding, or its headers " TOO_LARGE
 
-/* HAProxy 2.6 does not tell a message that is too large from a malformed one. @state is how the
- * request ended (its manual, "Session state at disconnection"). */
+/* HAProxy 2.6 does not tell a message that is too large from a malformed one, and logs no header.
+ * A proxy in the task easily adds a second Transfer-Encoding, which most clients accept. @state is
+ * how the request ended (its manual, "Session state at disconnection"). */
 static const char *explain(const char *path, const char *state, const char *server)
 {
     if (str_equal(path, "<BADREQ>") && str_starts(state, "PR"))
         return "the request is malformed, or its URL and headers " TOO_LARGE;
     if (str_starts(state, "PH"))
-        return "the response is malformed, or its headers " TOO_LARGE;
+        return "the response is malformed, " BAD_HEADERS;
     if (str_ends(server, HAPROXY_RELAY_FAILED))
-        return "the task sent no valid response, or its headers " TOO_LARGE;
+        return "the task sent no valid response, " BAD_HEADERS;
     return NULL;
 }
 

@@ -110,6 +110,8 @@ for method in GET POST; do
     test_case "too large a response to a $method is a 502" status_is 502 1 https://shop.test/cookies/400 -X $method
     test_case "the log names the limit for the response to a $method" logged "$method shop.test/cookies/400 502 .* shop.web.[123] "
 done
+test_case "a response that repeats Transfer-Encoding is a 502" status_is 502 1 https://shop.test/chunked-twice/1
+test_case "the log names that header" logged "GET shop.test/chunked-twice/1 502 .*Transfer-Encoding"
 test_case "a header limit that is too low is refused" says "from 15k to 1024k" w 1 ingress set --max-header-size 1k
 test_case "the header limit can be raised" shows "^max-header-size 1024k" w 1 ingress set --max-header-size 1m
 test_case "other settings leave the header limit" shows "^max-header-size 1024k" w 1 ingress set --trust none

@@ -35,6 +35,9 @@ class App(http.server.BaseHTTPRequestHandler):
             cookies = b"".join(b"Set-Cookie: c%d=%s\r\n" % (i, b"x" * int(name or 150)) for i in range(110))
             self.wfile.write(b"HTTP/1.1 200 OK\r\n%sContent-Length: 0\r\n\r\n" % cookies)
             return
+        if action == "chunked-twice":
+            self.wfile.write(b"HTTP/1.1 200 OK\r\n%s\r\n0\r\n\r\n" % (b"Transfer-Encoding: chunked\r\n" * 2))
+            return
         if action == "slow":
             time.sleep(0.1)
         while action == "hold" and not os.path.exists("/gates/" + name):
