@@ -114,6 +114,7 @@ struct compose_options {
     size_t env_files_n;
     const char *const *services; /* only these and what they need; none: all */
     size_t services_n;
+    bool no_deps;             /* @services do not bring those of their depends_on */
     compose_lookup_cb lookup; /* NULL: getenv(3), then the file .env beside the Compose file */
     bool (*lookup_is_secret)(void *data, const char *name); /* as from a sops file; may be NULL */
     void *lookup_data;

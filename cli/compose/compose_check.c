@@ -58,6 +58,14 @@ static size_t find_service(const struct compose_project *p, const char *name)
     return SIZE_MAX;
 }
 
+/* True if --no-deps has left out the dependency @name. The cluster checks that the stack has it. */
+static bool is_left_as_deployed(struct reader *r, const char *name)
+{
+    const struct yaml *service = r->options->no_deps ? yaml_get(r->services, name) : NULL;
+    return service && find_service(&r->project, name) == SIZE_MAX &&
+           compose_profile_is_active(r, service);
+}
+
 static void depends_error(struct reader *r, size_t service, size_t k, const char *text)
 {
     size_t services = compose_enter(r, "services");
@@ -94,6 +102,8 @@ static void walk_service(struct walk *w, size_t service)
     w->way[w->way_n++] = service;
     for (size_t k = 0; k < spec->depends_on_n; k++) {
         size_t target = find_service(p, spec->depends_on[k].service);
+        if (is_left_as_deployed(w->reader, spec->depends_on[k].service))
+            continue;
         if (target == SIZE_MAX) {
             cleanup_free char *text = str_printf(
                 r->services && yaml_get(r->services, spec->depends_on[k].service)
@@ -118,7 +128,8 @@ static void drop_absent(struct reader *r, struct compose_draft *draft)
     size_t kept = 0;
     for (size_t k = 0; k < spec->depends_on_n; k++) {
         struct depends_spec *depends = &spec->depends_on[k];
-        if (depends->optional && find_service(&r->project, depends->service) == SIZE_MAX) {
+        if (depends->optional && find_service(&r->project, depends->service) == SIZE_MAX &&
+            !is_left_as_deployed(r, depends->service)) {
             free(depends->service);
             continue;
         }
@@ -141,6 +152,16 @@ static void check_depends(struct reader *r)
             walk_service(&w, i);
     free(w.visits);
     free(w.way);
+}
+
+/* compose_settle_names() knows only the services that were read. */
+static void name_left_dependencies(struct reader *r, struct spec *spec)
+{
+    for (size_t k = 0; k < spec->depends_on_n; k++)
+        if (is_left_as_deployed(r, spec->depends_on[k].service)) {
+            cleanup_free char *written = spec->depends_on[k].service;
+            spec->depends_on[k].service = compose_cluster_name(r, written);
+        }
 }
 
 /* A condition must be one that its service can come to. */
@@ -367,6 +388,8 @@ void compose_check(struct reader *r)
         if (r->project.services[i].spec.sidecar)
             settle_sidecar(r, i);
     compose_settle_resources(r);
+    for (size_t i = 0; i < r->project.services_n; i++)
+        name_left_dependencies(r, &r->project.services[i].spec);
     compose_settle_names(r);
     for (size_t i = 0; i < r->project.services_n && r->errs->n == 0; i++)
         compose_settle_lifecycle(r, &r->drafts[i]);

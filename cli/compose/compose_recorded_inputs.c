@@ -71,6 +71,7 @@ void compose_inputs_add_options(struct compose_inputs *inputs,
         LIST_ADD(inputs->stored.profiles) = str_copy(options->profiles[i]);
     for (size_t i = 0; i < options->services_n; i++)
         LIST_ADD(inputs->stored.services) = str_copy(options->services[i]);
+    inputs->stored.no_deps = options->no_deps;
     inputs->stored.home = str_copy(getenv("HOME"));
 }
 

@@ -21,6 +21,8 @@ static bool choose(struct reader *r, const char *name, bool named, bool *chosen)
     chosen[at] = true;
     for (size_t k = 0; k < ARRAY_SIZE(keys); k++) {
         const struct yaml *needs = yaml_get(service, keys[k]);
+        if (r->options->no_deps && str_equal(keys[k], "depends_on"))
+            continue;
         for (size_t i = 0; needs && i < (needs->kind == YAML_SCALAR ? 1 : needs->n); i++) {
             const struct yaml *item = needs->kind == YAML_MAP    ? needs->pairs[i].key
                                       : needs->kind == YAML_LIST ? needs->items[i]

@@ -180,6 +180,7 @@ const struct command command_plan = {
     .options =
         (const struct arg_option[]){
             PROJECT_OPTIONS(struct plan_options),
+            NO_DEPS_OPTION(struct plan_options),
             MANIFEST_OPTIONS(struct plan_options),
             REPLACE_SECRET_OPTION(struct plan_options),
             ARG_OPTION(struct plan_options, ARG_FLAG, prune, 0, "prune", NULL,
@@ -575,6 +576,7 @@ const struct command command_deploy = {
     .options =
         (const struct arg_option[]){
             PROJECT_OPTIONS(struct deploy_options),
+            NO_DEPS_OPTION(struct deploy_options),
             MANIFEST_OPTIONS(struct deploy_options),
             REPLACE_SECRET_OPTION(struct deploy_options),
             ARG_OPTION(struct deploy_options, ARG_FLAG, prune, 0, "prune", NULL,

@@ -95,6 +95,8 @@ int project_load(struct cli *cli, const struct project_options *o, const char *s
     struct compose_errors errors = {0};
     cleanup_data_keys struct data_keys keys = {.cli = cli};
     struct traefik_search search = {cli, o->expects_traefik};
+    if (o->no_deps && o->services.n == 0)
+        return err_set(err, ERR_INVALID, "--no-deps requires --service");
     if (is_file(stack))
         return err_set(err, ERR_INVALID,
                        "invalid stack name '%.80s'; to specify a file, use -f %.80s", stack, stack);
@@ -108,6 +110,7 @@ int project_load(struct cli *cli, const struct project_options *o, const char *s
                                             .env_files_n = o->env_files.n,
                                             .services = o->services.items,
                                             .services_n = o->services.n,
+                                            .no_deps = o->no_deps,
                                             .unwrap = cli ? data_keys_unwrap : NULL,
                                             .unwrap_data = &keys,
                                             .lookup = o->lookup,

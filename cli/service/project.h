@@ -18,6 +18,7 @@ struct project_options {
     struct arg_texts profiles;
     struct arg_texts env_files;
     struct arg_texts services;
+    bool no_deps;
     struct arg_texts skip; /* these two as in struct kube_options */
     const char *namespace;
     struct arg_texts replace_secrets; /* see replace_secrets.h */
@@ -36,6 +37,9 @@ struct project_options {
                "leave these objects of Kubernetes manifests out (repeatable)"),                    \
         ARG_OPTION(type, ARG_TEXT, project.namespace, 0, "namespace", "NAME",                      \
                    "the namespace of manifests that name none")
+#define NO_DEPS_OPTION(type)                                                                       \
+    ARG_OPTION(type, ARG_FLAG, project.no_deps, 0, "no-deps", NULL,                                \
+               "with --service, leave the services of depends_on as they are")
 #define PROJECT_OPTIONS(type)                                                                      \
     ARG_OPTION(type, ARG_TEXTS, project.files, 'f', "file", "FILE",                                \
                "Compose file (default: compose.yaml) or Kubernetes manifests; repeatable"),        \

@@ -34,10 +34,11 @@ struct stored_project {
     size_t variables_n;
     char **secret_names; /* the variables that came from a sops file, and must stay secrets */
     size_t secret_names_n;
-    char **profiles; /* @profiles and @services are as in struct compose_options */
+    char **profiles; /* @profiles, @services and @no_deps are as in struct compose_options */
     size_t profiles_n;
     char **services;
     size_t services_n;
+    bool no_deps;
     char *home;   /* $HOME, for paths that begin with "~" */
     char *digest; /* the digest of the parsed project */
     /* Instead of all that: the encoded struct pasted_source of a deploy from the web UI. */

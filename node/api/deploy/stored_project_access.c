@@ -120,6 +120,8 @@ static void list_options(const struct stored_project *project, char ***options, 
         ARRAY_ADD(*options, *n) = str_printf("--profile %s", str_or_empty(project->profiles[i]));
     for (size_t i = 0; i < project->services_n; i++)
         ARRAY_ADD(*options, *n) = str_printf("--service %s", str_or_empty(project->services[i]));
+    if (project->no_deps)
+        ARRAY_ADD(*options, *n) = str_copy("--no-deps");
 }
 
 static void describe(const struct stored_project *project, struct pasted_source *source)

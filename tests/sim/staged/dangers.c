@@ -126,6 +126,26 @@ STAGED_RUN(dangers_a_partial_deploy_cannot_take_a_volume_from_another_service)
     succeeds(N1, DEPLOY " --service b --strict");
 }
 
+STAGED_RUN(no_deps_leaves_a_changed_dependency_as_it_is)
+{
+    static const char file[] =
+        "services: {My_DB: {image: db, environment: {SERVICE: db, RELEASE: %d}},"
+        " cache: {image: cache}, web: {image: web, environment: {SERVICE: web, RELEASE: %d},"
+        " depends_on: {My_DB: {condition: service_started},"
+        " cache: {condition: service_started, required: false}}}}\n";
+    form_cluster_of(1);
+    compose("app", file, 1, 1);
+    expect(lines(exits(2, N1, DEPLOY " --no-deps"), "requires --service"));
+    expect(lines(exits(2, N1, DEPLOY " --service web --no-deps"), "which is not in the stack"));
+    succeeds(N1, DEPLOY);
+    compose("app", file, 2, 2);
+    succeeds(N1, DEPLOY " --service web --no-deps --prune");
+    expect(next_running("web", NULL)->does.release == 2);
+    expect(next_running("db", NULL)->does.release == 1);
+    compose("app", file, 1, 2);
+    succeeds(N1, "plan --exit-code -f app/compose.yaml");
+}
+
 STAGED_RUN(dangers_git_removes_a_writer_whose_profile_is_off_once_that_is_accepted)
 {
     begin_from_git(DATABASE("db", "data", ""), " --prune");
