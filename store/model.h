@@ -285,6 +285,7 @@ struct revision {
     bool unfinished FIELD(.since = 11); /* it had never worked, or its rollout had not ended */
     bool untried FIELD(.since = 11);    /* no task of it had been placed */
     bool completed FIELD(.since = 11);  /* all of its tasks had completed */
+    bool removed FIELD(.since = 12);    /* its service was being removed */
 } RECORD(revision);
 
 enum job_state {

@@ -214,3 +214,9 @@ void cli_warn(const char *fmt, ...)
     fprintf(stderr, "wherry: %s\n", clean.data);
     cli_note_warning(str_or_empty(clean.data));
 }
+
+int cli_act(struct cli *cli, const struct service_act_request *request, struct err *err)
+{
+    cleanup_of(service_act_reply) struct service_act_reply reply = {0};
+    return cli_call(cli, "service.act", request, &reply, err);
+}

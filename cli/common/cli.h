@@ -19,6 +19,7 @@
 struct client;
 struct cli;
 struct err;
+struct service_act_request;
 
 /* The options of `wherry node` when it is the daemon. */
 struct daemon_options {
@@ -192,6 +193,9 @@ enum {
  * reply is released with record_release(). */
 int cli_call(struct cli *cli, const char *verb, const void *request, void *ret_reply,
              struct err *err);
+
+/* Call service.act, and drop its reply. */
+int cli_act(struct cli *cli, const struct service_act_request *request, struct err *err);
 
 /* As cli_call(), waiting at most @timeout_ms for the answer. */
 int cli_call_within(struct cli *cli, const char *verb, const void *request, void *ret_reply,

@@ -311,9 +311,8 @@ static int attend(struct one_off *r, bool *ret_detached, struct err *err)
 static int remove_job(struct one_off *r, struct err *err)
 {
     struct service_act_request request = {.name = r->title, .action = (char *)(uintptr_t) "remove"};
-    struct empty reply;
     /* Once the command has ended, a deploy may prune it first. */
-    const int rv = cli_call(r->cli, "service.act", &request, &reply, err);
+    const int rv = cli_act(r->cli, &request, err);
     return rv == ERR_NOTFOUND ? 0 : rv;
 }
 
@@ -322,9 +321,8 @@ static int remove_job(struct one_off *r, struct err *err)
 static void mark_seen(struct one_off *r)
 {
     struct service_act_request request = {.name = r->title, .action = (char *)(uintptr_t) "seen"};
-    struct empty reply;
     struct err ignored;
-    cli_call(r->cli, "service.act", &request, &reply, &ignored);
+    cli_act(r->cli, &request, &ignored);
 }
 
 /* ERR_EXISTS when there is one of that name. */

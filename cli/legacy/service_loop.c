@@ -37,7 +37,7 @@ int service_loop_act(struct cli *cli, const struct stack_act_request *request,
     for (size_t i = 0; i < reply->services_n && rv == 0; i++) {
         const struct service_act_request act = {.name = reply->services[i],
                                                 .action = request->action};
-        rv = cli_call(cli, "service.act", &act, &(struct empty){0}, err);
+        rv = cli_act(cli, &act, err);
         if (rv < 0 && reply->services_n > 1 && !*err->object)
             err_wrap(err, "%s %s", act.action, act.name);
     }
@@ -91,8 +91,7 @@ static int add_stack(struct cli *cli, char *stack, struct service_loop *loop, st
     cleanup_of(service_list_reply) struct service_list_reply list = {0};
     if (cli_brief(cli, "service.list", &(struct filter_request){.name = stack}, &list, err) < 0)
         return err->code;
-    cleanup_free const struct service_info **services =
-        mem_alloc(list.services_n, sizeof(*services));
+    cleanup_free const struct service_info **services = mem_alloc(list.services_n, sizeof(void *));
     cleanup_free struct rollback_choice *choices = mem_alloc(list.services_n, sizeof(*choices));
     struct history_reply *histories = mem_alloc(list.services_n, sizeof(*histories));
     size_t n = 0;
@@ -214,7 +213,7 @@ int service_loop_roll_back(struct cli *cli, const struct service_loop *loop, str
         const struct service_act_request request = {.name = loop->services[i].name,
                                                     .action = (char[]){"back"},
                                                     .revision = loop->services[i].revision};
-        rv = cli_call(cli, "service.act", &request, &(struct empty){0}, err);
+        rv = cli_act(cli, &request, err);
         if (rv == 0)
             print_target(cli, request.name);
         else if (loop->services_n > 1 && err->reason == REASON_REVISION_IS_CURRENT)

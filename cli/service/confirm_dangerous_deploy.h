@@ -27,6 +27,8 @@ enum deployer {
     DEPLOYER_CONFIRMED, /* a deploy from git whose commit a user has accepted */
 };
 
+#define STRICT_REFUSAL "Nothing was changed. If the changes are meant, leave out --strict."
+
 #define STRICT_OPTION(type)                                                                        \
     ARG_OPTION(type, ARG_FLAG, strict, 0, "strict", NULL,                                          \
                "change nothing and exit with status 13 if a finding is dangerous")

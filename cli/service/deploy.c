@@ -430,6 +430,8 @@ static int deploy(struct cli *cli, const struct deploy_options *o, struct compos
     deploy_findings_prepare(project, o->who, &request);
     cleanup_of(plan_reply) struct plan_reply plan = {0};
     int rv = review(cli, o->who, &request, &plan, err);
+    if (rv == ERR_DANGEROUS && o->strict)
+        puts(STRICT_REFUSAL);
     if (stored)
         request.stored = (struct bytes){(unsigned char *)stored->data, stored->len};
     if (rv == 0)

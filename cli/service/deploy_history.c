@@ -42,6 +42,8 @@ static void add_deploy(struct table *table, const struct deploy_info *d)
                    : str_equal(item->action, "create") ? "added"
                                                        : "removed");
     }
+    if (d->changes_n == 0)
+        buf_putc(&changes, '-');
     if (d->changes_n > CHANGES_SHOWN)
         buf_printf(&changes, "; %zu more", d->changes_n - CHANGES_SHOWN);
     table_addf(table, "%" PRId64 "%s", d->number, d->current ? " *" : "");
@@ -112,7 +114,7 @@ const struct command command_deploy_history = {
     .details = "List the last ten deploys and rollbacks of STACK, which defaults to that of the\n"
                "Compose file here. The current one is marked with *. With one DEPLOY, show all\n"
                "that it changed, and with two, how they differ. The values of variables are\n"
-               "hidden. For a SERVICE, this is 'wherry service history'.",
+               "hidden. For a SERVICE, this is 'wherry service history', which does show them.",
     .examples = "  wherry history\n"
                 "  wherry history app 4\n"
                 "  wherry history app 2 5\n",

@@ -312,7 +312,6 @@ static int run_run(struct cli *cli, const void *options, int n, char **words, st
 {
     const struct job_run_options *o = options;
     struct job_list_reply reply;
-    struct empty nothing;
     cleanup_free char *name = NULL;
     (void)n;
     if (get_job(cli, words[0], RESOLVE_SERVICE_TO_CHANGE, &name, &reply, err) < 0)
@@ -320,7 +319,7 @@ static int run_run(struct cli *cli, const void *options, int n, char **words, st
     int64_t before = newest(&reply);
     record_release(&job_list_reply_type, &reply);
     struct service_act_request request = {.name = name, .action = (char *)(uintptr_t) "run"};
-    if (cli_call(cli, "service.act", &request, &nothing, err) < 0 ||
+    if (cli_act(cli, &request, err) < 0 ||
         cli_call(cli, "job.list", &(struct filter_request){.name = name}, &reply, err) < 0)
         return err->code;
     int64_t number = newest(&reply) > before ? before + 1 : newest(&reply);
@@ -357,7 +356,6 @@ static const struct command job_run = {
 
 static int run_stop(struct cli *cli, const void *options, int n, char **words, struct err *err)
 {
-    struct empty reply;
     cleanup_free char *name = NULL;
     struct service_act_request request = {.action = (char *)(uintptr_t) "cancel"};
     (void)options;
@@ -366,7 +364,7 @@ static int run_stop(struct cli *cli, const void *options, int n, char **words, s
     if (resolve_name(cli, words[0], RESOLVE_SERVICE_TO_CHANGE, &name, err) < 0)
         return err->code;
     request.name = name;
-    return cli_call(cli, "service.act", &request, &reply, err);
+    return cli_act(cli, &request, err);
 }
 
 static const struct command job_stop = {
@@ -387,13 +385,12 @@ static int run_rm(struct cli *cli, const void *options, int n, char **words, str
     (void)options;
     for (int i = 0; i < n; i++) {
         struct job_list_reply jobs;
-        struct empty reply;
         cleanup_free char *name = NULL;
         if (get_job(cli, words[i], RESOLVE_SERVICE_TO_CHANGE, &name, &jobs, err) < 0)
             return err->code;
         record_release(&job_list_reply_type, &jobs);
         struct service_act_request request = {.name = name, .action = (char *)(uintptr_t) "remove"};
-        if (cli_call(cli, "service.act", &request, &reply, err) < 0)
+        if (cli_act(cli, &request, err) < 0)
             return err->code;
     }
     return 0;

@@ -95,7 +95,9 @@ static int roll_back(struct cli *cli, const struct rollback_options *o,
     if (rv < 0)
         return rv;
     show_rollback(&plan, request->name);
-    if ((rv = deploy_findings_judge(&plan, 0, who, "roll back", err)) < 0 || o->dry_run)
+    if ((rv = deploy_findings_judge(&plan, 0, who, "roll back", err)) == ERR_DANGEROUS)
+        puts(STRICT_REFUSAL);
+    if (rv < 0 || o->dry_run)
         return rv;
     request->on_danger = rv > 0                   ? DANGER_ACCEPT
                          : who == DEPLOYER_SCRIPT ? DANGER_WARN

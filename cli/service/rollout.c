@@ -210,19 +210,18 @@ static void judge_stuck(struct rollout *r, const struct evidence *e, int64_t now
     if (t->id != 0 && *str_or_empty(t->image) && !strstr(t->message, t->image))
         snprintf(r->reason, sizeof(r->reason), "%s on %s (image %s): %s", t->name, t->node,
                  t->image, t->message);
-    if (now_ms - r->stuck_since_ms >= ROLLOUT_STUCK_MS && r->old_pull_ms == 0)
+    if (now_ms - r->stuck_since_ms >= ROLLOUT_STUCK_MS && !r->awaits_pull)
         r->verdict = VERDICT_FAILED;
 }
 
 /* A pull that had failed before the command may work at the node's next try. The leader then
- * resumes a rollout that has paused for it. */
+ * resumes a rollout that has paused for it. Until that try, the node repeats the old error. */
 static bool awaits_pull(struct rollout *r, const struct evidence *e, int64_t now_ms)
 {
     if (e->failed || e->ended || e->unhealthy || r->is_last ||
-        (e->unready && e->unready->state_ms > r->old_pull_ms) ||
         now_ms - r->since_ms >= ROLLOUT_PULL_AGAIN_MS)
-        r->old_pull_ms = 0;
-    return r->old_pull_ms != 0;
+        r->awaits_pull = false;
+    return r->awaits_pull;
 }
 
 /* The leader has given up on the rollout, for now or for good. */
@@ -235,6 +234,9 @@ static void judge_state(struct rollout *r, const struct service_info *s, bool ig
         return;
     r->verdict = VERDICT_FAILED;
     r->back = back;
+    r->is_blameless =
+        back && !paused &&
+        (!*str_or_empty(s->rollout_message) || str_equal(s->rollout_message, CAUSE_MANUAL));
     snprintf(r->reason, sizeof(r->reason), "%s%s%s",
              paused ? "paused" : "rolled back to the previous revision",
              *str_or_empty(s->rollout_message) ? ": " : "", str_or_empty(s->rollout_message));
@@ -437,7 +439,7 @@ static void keep_cause(struct rollout *r)
 static const char *word_of(const struct rollout *r, const struct service_info *s)
 {
     if (r->verdict == VERDICT_FAILED)
-        return "failed";
+        return r->is_blameless ? "rolled back" : "failed";
     if (r->ends)
         return "failing";
     if (str_equal(s->state, "running") && !str_ends(s->mode, "-job"))
@@ -487,8 +489,7 @@ static void begin(struct rollout *r, const struct task_info *tasks, size_t n, in
         if (!str_equal(t->service, r->name) || !is_current(t, r->revision))
             continue;
         r->restarts = MAX(r->restarts, t->restarts);
-        if (reason_parse(t->reason) == REASON_PULL_FAILED)
-            r->old_pull_ms = MAX(r->old_pull_ms, t->state_ms);
+        r->awaits_pull |= reason_parse(t->reason) == REASON_PULL_FAILED && t->state_ms > 0;
     }
 }
 
@@ -538,6 +539,8 @@ void rollout_judge(struct rollout *r, const struct service_info *s, const struct
         r->updated_ms = now_ms;
     }
     r->patient = s->spec.lifecycle.patient;
+    r->may_go_back = s->spec.update.failure == FAILURE_ROLLBACK && !s->migration &&
+                     str_equal(s->rollout, rollout_state_names[ROLLOUT_UPDATING]);
     r->starting = false;
     for (size_t i = 0; i < tasks_n; i++) {
         if (!str_equal(tasks[i].service, s->name) || str_equal(tasks[i].standing, "history"))

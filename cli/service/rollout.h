@@ -74,18 +74,20 @@ struct rollout {
     int64_t most_steady; /* the most tasks that have served at once */
     int64_t progress_ms; /* when that last grew, or the service last waited for another */
     int64_t most_updated, updated_ms; /* the same for the tasks of the newest revision */
-    int64_t old_pull_ms;    /* of a failed pull from before the first look, until it is retried */
+    bool awaits_pull;       /* one had failed before the first look, and may yet be repeated */
     int64_t restarts;       /* of a task, at most, at the first look */
     int64_t revision;       /* set by the caller, or else that of the first look */
     int64_t stuck_since_ms; /* 0: it is not */
     int64_t stuck_task;     /* the task that cannot be prepared, 0: no node fits */
     enum rollout_verdict verdict;
-    bool back;        /* VERDICT_FAILED: the revision before has come back */
-    bool replaced;    /* VERDICT_FAILED: a later deploy or a stop came first, as @reason says */
-    int64_t culprit;  /* VERDICT_FAILED: the task whose log may say why; 0: none was seen */
-    char reason[400]; /* why it is not done; "" for no special reason */
-    char cause[400];  /* the reason of the line, which stays when a task starts anew */
-    char line[600];   /* "app.web  2/3 running (starting)  reason" without the name */
+    bool back;         /* VERDICT_FAILED: the revision before has come back */
+    bool is_blameless; /* … with another service that has failed, or by hand */
+    bool may_go_back;  /* VERDICT_FAILED: the leader will roll it back unless it recovers */
+    bool replaced;     /* VERDICT_FAILED: a later deploy or a stop came first, as @reason says */
+    int64_t culprit;   /* VERDICT_FAILED: the task whose log may say why; 0: none was seen */
+    char reason[400];  /* why it is not done; "" for no special reason */
+    char cause[400];   /* the reason of the line, which stays when a task starts anew */
+    char line[600];    /* "app.web  2/3 running (starting)  reason" without the name */
 };
 
 /* Judge @info with its @tasks (of any service; others are skipped) at @now_ms of a clock that only

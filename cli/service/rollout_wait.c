@@ -263,31 +263,57 @@ static void warn_of_problems(const struct waiting *w, const struct look *look)
     }
 }
 
-static int say_failed(struct waiting *w, const struct look *look, const struct tally *tally,
-                      struct err *err)
+/* Services that write to storage keep their new revision, and only the history says so. */
+static void warn_of_partial_rollback(struct waiting *w)
 {
-    size_t back = 0;
+    cleanup_of(stack_history_reply) struct stack_history_reply history = {0};
+    const struct name_request request = {(char *)(uintptr_t)w->request->filter};
+    if (!w->request->deploy ||
+        cli_call(w->cli, "stack.history", &request, &history, &(struct err){0}) < 0)
+        return;
+    const struct deploy_info *last =
+        history.deploys_n ? &history.deploys[history.deploys_n - 1] : NULL;
+    if (last && last->kind == KIND_AUTOMATIC_ROLLBACK && last->restores == 0)
+        cli_warn("other changes of this deploy are still in effect; run 'wherry rollback %s' to "
+                 "undo them too",
+                 request.name);
+}
+
+static int say_failed(struct waiting *w, const struct look *look, struct err *err)
+{
+    size_t failed = 0, back = 0, may_go_back = 0;
     for (size_t i = 0; i < w->request->names_n; i++)
         if (w->rollouts[i].replaced)
             return err_set(err, ERR_CONFLICT, "%.130s; see 'wherry service history %.80s'",
                            w->rollouts[i].reason, w->rollouts[i].name);
     for (size_t i = 0; i < w->request->names_n; i++) {
         const struct rollout *r = &w->rollouts[i];
-        if (r->verdict == VERDICT_FAILED)
-            explain_failure(w, r);
-        else
+        if (r->verdict != VERDICT_FAILED || r->is_blameless) {
             warn_of_recovery(w, look, r->name);
-        back += r->verdict == VERDICT_FAILED && r->back;
+            continue;
+        }
+        explain_failure(w, r);
+        failed++;
+        back += r->back;
+        may_go_back += r->back || r->may_go_back;
     }
-    if (back == tally->failed)
+    if (failed == 0)
         return err_set(err, ERR_FAILED,
-                       "%zu of %zu services failed and were rolled back; see 'wherry service "
+                       "%s was rolled back before it had finished; see 'wherry "
                        "history' and 'wherry why'",
+                       w->request->what);
+    if (back == failed) {
+        warn_of_partial_rollback(w);
+        return err_set(err, ERR_FAILED,
+                       "%zu of %zu services failed and were rolled back; see 'wherry history' and "
+                       "'wherry why'",
                        back, w->request->names_n);
+    }
     return err_set(err, ERR_FAILED,
-                   "%zu of %zu services failed. %s stays in effect and continues where possible; "
-                   "see 'wherry ps' and 'wherry logs'",
-                   tally->failed, w->request->names_n, w->request->what);
+                   "%zu of %zu services failed. %s %s; see 'wherry ps' and 'wherry logs'", failed,
+                   w->request->names_n, w->request->what,
+                   may_go_back == failed ? "will be rolled back unless they recover"
+                                         : "stays in effect and continues where possible");
 }
 
 static int say_timeout(struct waiting *w, struct err *err)
@@ -353,7 +379,7 @@ static int wait_turn(struct waiting *w, bool *ret_done, struct err *err)
     *ret_done = tally.going + tally.failed == 0;
     if (*ret_done)
         warn_of_problems(w, &look);
-    rv = tally.failed > 0 ? say_failed(w, &look, &tally, err) : 0;
+    rv = tally.failed > 0 ? say_failed(w, &look, err) : 0;
     if (tally.is_back)
         rv = err_set(err, ERR_CONFLICT,
                      "%.200s was deployed again while it was being removed; see 'wherry cluster "

@@ -45,7 +45,7 @@ static int ask_to_remove(struct cli *cli, char *name, struct err *err)
     struct empty reply;
     struct service_act_request act = {.name = name, .action = (char *)(uintptr_t) "remove"};
     return strchr(name, '.')
-               ? cli_call(cli, "service.act", &act, &reply, err)
+               ? cli_act(cli, &act, err)
                : cli_call(cli, "stack.remove", &(struct name_request){.name = name}, &reply, err);
 }
 

@@ -130,6 +130,9 @@ static int run_checkout(struct cli *cli, const void *options, int words_n, char 
     cleanup_of(stack_files_reply) struct stack_files_reply reply = {0};
     if (words_n > 1 && !compose_number(words[1], 1, INT64_MAX, &request.number))
         return err_set(err, ERR_INVALID, "invalid deploy number '%.40s'", words[1]);
+    if (strchr(words[0], '.'))
+        return err_set(err, ERR_INVALID, "%.130s is a service; give the name of its stack",
+                       words[0]);
     if (cli_call(cli, "stack.files", &request, &reply, err) < 0 ||
         check_empty_directory(directory, err) < 0 || file_mkdirs(directory, 0700, err) < 0)
         return err->code;

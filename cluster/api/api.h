@@ -537,7 +537,7 @@ struct service_info {
     char *on_drain;
 } RECORD(service_info);
 
-/* In a brief answer (struct call) specs have only `job`, `health` and `autoscale`. A caller of
+/* In a brief answer (struct call) specs have only what tables and rollouts need. A caller of
  * release 0.8.0, which takes no answer in parts, gets them so as well when all is too long for it.
  */
 struct service_list_reply {

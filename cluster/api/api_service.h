@@ -17,6 +17,12 @@ struct service_act_request {
     int64_t revision; /* "cancel": number of the run; 0: the only one that is under way */
 } RECORD(service_act_request);
 
+struct service_act_reply {
+    int64_t unused;
+    char **warnings; /* of "back", as in struct deploy_reply */
+    size_t warnings_n;
+} RECORD(service_act_reply);
+
 /* What a change would do to tasks, told as by stack.plan: "scale" service @name to @replicas, or
  * "drain" member @name. "rollback" and "restart" also take a stack. Their replies say nothing of
  * single tasks, and that of "restart" has only findings. */

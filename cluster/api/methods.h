@@ -91,7 +91,8 @@ enum verb_flags {
     X("service.list", filter_request, service_list_reply, api_service_list, VERB_READ | VERB_SEE)  \
     X("service.inspect", name_request, service_info, api_service_inspect, VERB_READ | VERB_SEE)    \
     X("service.scale", scale_request, empty, api_scale, VERB_DEPLOY)                               \
-    X("service.act", service_act_request, empty, api_service_act, VERB_FRESH | VERB_DEPLOY)        \
+    X("service.act", service_act_request, service_act_reply, api_service_act,                      \
+      VERB_FRESH | VERB_DEPLOY)                                                                    \
     X("service.halt", halt_request, halt_reply, api_service_halt, VERB_MEMBERS | VERB_DEPLOY)      \
     X("service.history", name_request, history_reply, api_service_history, VERB_READ | VERB_SEE)   \
     X("service.why", filter_request, why_reply, api_service_why, VERB_READ | VERB_SEE)             \

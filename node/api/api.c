@@ -136,11 +136,12 @@ void api_hang_up(struct api_call *c)
 
 static void on_proposed(void *arg, const struct change_result *result)
 {
-    struct empty empty = {0};
+    struct api_call *c = arg;
+    cleanup_free void *empty = mem_alloc(1, c->verb->reply->size);
     if (result->err.code != 0)
-        api_fail(arg, &result->err);
+        api_fail(c, &result->err);
     else
-        api_reply(arg, &empty);
+        api_reply(c, empty);
 }
 
 bool api_may_change(struct api_call *c, int kind, const void *body)

@@ -8,10 +8,10 @@
 static void add_difference(struct plan_reply *plan, const char *action, char *object,
                            const char *detail)
 {
-    LIST_ADD(plan->items) = (struct plan_item){.action = str_copy(action),
-                                               .object = object,
-                                               .node = str_copy(""),
-                                               .detail = str_copy(detail)};
+    struct plan_item *item = &LIST_ADD(plan->items);
+    *item = (struct plan_item){
+        .action = str_copy(action), .node = str_copy(""), .detail = str_copy(detail)};
+    item->object = object;
 }
 
 static void describe_specs(const struct spec *from, const struct spec *to, struct buf *out)

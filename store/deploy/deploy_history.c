@@ -58,7 +58,12 @@ const struct recorded_service *deploy_history_find_failure(const struct deploy_h
 
 const struct deploy_record *deploy_history_target(const struct deploy_history *history)
 {
-    const struct deploy_record *record = deploy_history_last(history);
+    return deploy_history_target_of(history, deploy_history_last(history));
+}
+
+const struct deploy_record *deploy_history_target_of(const struct deploy_history *history,
+                                                     const struct deploy_record *record)
+{
     while ((record = deploy_history_before(history, deploy_history_origin(history, record)))) {
         const bool is_half_failed =
             record->kind == KIND_AUTOMATIC_ROLLBACK && record->restores == 0;

@@ -52,4 +52,8 @@ const struct recorded_service *deploy_history_find_failure(const struct deploy_h
  * not itself undone. Returns NULL if there is none. */
 const struct deploy_record *deploy_history_target(const struct deploy_history *history);
 
+/* Return the record that would undo @record, likewise. */
+const struct deploy_record *deploy_history_target_of(const struct deploy_history *history,
+                                                     const struct deploy_record *record);
+
 #endif

@@ -134,7 +134,7 @@ static bool were_deployed_together(struct volume_finder volumes, const struct wr
             (!then || r->revision < then->revision))
             then = r;
     }
-    return other->service->created_index < replaced_index &&
+    return other->service->created_index < replaced_index && !(then && then->removed) &&
            share_storage(volumes, old->spec, then ? &then->spec : &other->service->spec);
 }
 

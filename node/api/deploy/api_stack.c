@@ -105,6 +105,15 @@ static int64_t number_at(struct store *store, const struct stack *stack, int64_t
     return number;
 }
 
+/* A rollback may also have been asked for with service.act. */
+static void reply_deployed(struct api_call *c, const struct deploy_reply *reply)
+{
+    if (c->verb->reply == &service_act_reply_type)
+        api_reply(c, &(struct service_act_reply){0, reply->warnings, reply->warnings_n});
+    else
+        api_reply(c, reply);
+}
+
 static void on_deployed(void *arg, const struct change_result *result)
 {
     struct deploying *w = arg;
@@ -122,7 +131,7 @@ static void on_deployed(void *arg, const struct change_result *result)
         }
         if (has_sleeper(&w->request))
             sleep_plan_note(w->call->daemon->store, str_or_empty(w->request.name), &w->reply);
-        api_reply(w->call, &w->reply);
+        reply_deployed(w->call, &w->reply);
     }
     deploying_free(w);
 }
@@ -208,7 +217,7 @@ void api_rollback(struct api_call *c, const void *request)
     else if (result.err.code != 0)
         api_fail(c, &result.err);
     else
-        api_reply(c, &(struct deploy_reply){.index = result.index});
+        reply_deployed(c, &(struct deploy_reply){.index = result.index});
 }
 
 /* A rollback names only what it changes, so the other services have not left any file. */

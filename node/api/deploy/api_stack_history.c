@@ -41,11 +41,22 @@ static const char *outcome_word(const struct deploy_record *record, bool is_curr
     return outcome == TRIAL_FAILED ? "failed" : "done";
 }
 
+/* It may have taken several rollbacks of single services. */
+static bool is_undone(const struct deploy_history *history, const struct deploy_record *record)
+{
+    const struct deploy_record *next = record;
+    while (!deploy_record_is_rollback(record) &&
+           (next = deploy_history_find(history, next->number + 1)) &&
+           deploy_record_is_rollback(next))
+        if (next->restores != 0)
+            return next->restores != record->number;
+    return false;
+}
+
 static struct deploy_info describe_deploy(const struct deploy_history *history,
                                           const struct deploy_record *record)
 {
     const struct deploy_record *before = deploy_history_find(history, record->number - 1);
-    const struct deploy_record *next = deploy_history_find(history, record->number + 1);
     const bool is_current = record == deploy_history_last(history);
     struct plan_reply diff = {0};
     if (before || record->number == 1)
@@ -59,8 +70,7 @@ static struct deploy_info describe_deploy(const struct deploy_history *history,
                                 .commit = str_copy(record->author.commit),
                                 .project = str_copy(record->project),
                                 .outcome = str_copy(outcome_word(record, is_current)),
-                                .undone = next && deploy_record_is_rollback(next) &&
-                                          !deploy_record_is_rollback(record),
+                                .undone = is_undone(history, record),
                                 .has_files = deploy_record_has_files(record),
                                 .changes = diff.items,
                                 .changes_n = diff.items_n};

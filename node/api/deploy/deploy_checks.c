@@ -538,10 +538,10 @@ static void done_try(void *arg)
 static bool needs_trial(const struct deploying *w)
 {
     const struct deploy_request *r = &w->request;
-    bool has_routes = false;
+    bool is_reached = false;
     for (size_t i = 0; i < r->services_n; i++)
-        has_routes |= r->services[i].spec.routes_n > 0;
-    return w->is_plan || w->expected_revision != 0 || has_routes ||
+        is_reached |= r->services[i].spec.routes_n + r->services[i].spec.ports_n > 0;
+    return w->is_plan || w->expected_revision != 0 || is_reached ||
            (w->adds.n > 0 && caller_is_limited(&w->call->caller)) ||
            r->volumes_n + r->own_volumes_n > 0 || copies_check_is_needed(store_of(w), r);
 }

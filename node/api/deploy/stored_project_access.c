@@ -267,8 +267,10 @@ int stored_files_export(struct api_call *c, const struct deploy_record *record,
     }
     if (record->files.are_outdated)
         LIST_ADD(reply->warnings) = str_printf(
-            "these are the files of an earlier deploy: deploy %" PRId64 " had none of its own",
-            record->number);
+            "these files lack the changes of %s %" PRId64 ", which had none of its own; see "
+            "'wherry history %s'",
+            deploy_record_is_rollback(record) ? "the partial rollback" : "deploy", record->number,
+            record->stack);
     if (deploy_record_outcome(record) == TRIAL_FAILED)
         LIST_ADD(reply->warnings) = str_printf("deploy %" PRId64 " has failed", record->number);
     return 0;

@@ -155,6 +155,8 @@ static const char *job_state_of(const struct service *s, const struct job_run *r
     bool scheduled = *str_or_empty(s->spec.job.schedule);
     const enum hook_turn turn = s->spec.lifecycle.hook.turn;
     const bool has_run = run && (run->revision == s->revision || run->state == JOB_RUNNING);
+    if (!has_run && s->withdrawn)
+        return "stopped";
     if (!has_run && turn != TURN_NONE)
         return turn == TURN_SKIPPED ? "skipped" : waiting ? "waiting" : "starting";
     if (!run || (scheduled && run->state != JOB_RUNNING))
@@ -289,6 +291,7 @@ static void describe_service(const struct picture *p, const struct service *s, b
         .rollout_deadline_ms = s->spec.rollout_deadline_ms,
         .health = s->spec.health,
         .autoscale = s->spec.autoscale,
+        .update.failure = s->spec.update.failure,
         .sidecar = s->spec.sidecar,
         .network_of = s->spec.sidecar ? s->spec.network_of : NULL};
     record_copy(&autoscale_state_type, &s->autoscale, &info->autoscale);

@@ -467,7 +467,8 @@ static void say_stopped(const struct looked *l, struct health_reply *to)
 
 static void say_withdrawn(const struct looked *l, struct health_reply *to)
 {
-    cleanup_free char *advice = str_printf("deploy again, or run 'wherry restart %s'", l->name);
+    cleanup_free char *advice = str_printf(
+        "deploy again, or run 'wherry restart %s' to start that release of it anyway", l->name);
     diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", l->name, advice,
                  "this migration does not run, because its release was rolled back");
 }

@@ -21,8 +21,14 @@ void apply_rollback_cause(const struct deploy_rollback *rollback, const char *na
         snprintf(ret, ROLLBACK_CAUSE_SIZE, CAUSE_ROLLED_BACK "an earlier deploy");
 }
 
-void apply_rollback_mark(struct apply *apply, struct service *service, const char *message)
+void apply_rollback_mark(struct apply *apply, struct service *service,
+                         const struct deploy_rollback *rollback)
 {
+    /* The others that go back with a failed service have no problem of their own. */
+    const bool is_cause = str_equal(rollback->message, CAUSE_MANUAL) ||
+                          rollback->revisions_n == 0 ||
+                          str_equal(rollback->revisions[0].service, service->name);
+    const char *message = is_cause ? rollback->message : "";
     cleanup_free char *title = service_title(service);
     const char *target = service->cause + strlen(CAUSE_ROLLED_BACK);
     service->rollout =

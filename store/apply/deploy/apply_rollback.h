@@ -16,8 +16,9 @@ enum {
 void apply_rollback_cause(const struct deploy_rollback *rollback, const char *name,
                           char ret[ROLLBACK_CAUSE_SIZE]);
 
-/* Turn the rollout that @service has just begun into a rollback for @message, and write its row. */
-void apply_rollback_mark(struct apply *apply, struct service *service, const char *message);
+/* Turn the rollout that @service has just begun into a part of @rollback, and write its row. */
+void apply_rollback_mark(struct apply *apply, struct service *service,
+                         const struct deploy_rollback *rollback);
 
 /* Finish the rollback @change, whose services have their specs by now: withdraw its work that has
  * not begun. @services are all @n of the stack, as they are written. */

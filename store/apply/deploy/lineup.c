@@ -6,6 +6,10 @@
 #include "store/spec/one_off.h"
 #include "store/task/run_once.h"
 
+enum {
+    SHORT_RUN_MS = 300000,
+};
+
 /* --- now -------------------------------------------------------------------------------------- */
 
 static int by_service_name(const void *a, const void *b)
@@ -143,6 +147,23 @@ static bool has_passed_earlier(struct store *store, const struct recorded_servic
     return has_passed;
 }
 
+/* A release that exits a few seconds after it is healthy gets through its rollout. One that has run
+ * well for long is not blamed for a later crash loop. */
+static bool has_always_crashed(struct apply *apply, const struct recorded_service *now,
+                               int64_t since_ms)
+{
+    struct task *tasks;
+    size_t n;
+    bool found = false;
+    store_list(apply->store, TABLE_TASK, BY_SERVICE_ID, now->id, &tasks, &n);
+    for (const struct task *t = tasks; t && t < tasks + n; t++)
+        found |= t->desired == DESIRED_RUN && t->revision == now->revision &&
+                 t->problem.crashes > 0 && !t->problem.partial &&
+                 apply->now_ms - since_ms < t->run * SHORT_RUN_MS;
+    record_free_list(&task_type, tasks, n);
+    return found;
+}
+
 static void refresh(struct apply *apply, const struct stack *stack, struct deploy_record *last)
 {
     cleanup_of(deploy_record) struct deploy_record now = lineup_take(apply, stack);
@@ -154,6 +175,9 @@ static void refresh(struct apply *apply, const struct stack *stack, struct deplo
             if (service->trial != TRIAL_PASSED &&
                 has_passed_earlier(apply->store, deployed, service))
                 service->trial = TRIAL_PASSED;
+            if (deployed->trial != TRIAL_PASSED && !mode_is_job(service->spec.mode) &&
+                has_always_crashed(apply, service, last->created_ms))
+                service->trial = TRIAL_FAILED;
             service->revision = deployed->revision;
             service->replicas = deployed->replicas;
             service->is_changed = deployed->is_changed;

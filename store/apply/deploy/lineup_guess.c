@@ -102,8 +102,8 @@ static bool add_service_then(const struct lineage *lineage, int64_t from_ms, int
                                        .is_migration = lineage->is_migration,
                                        .completed = last->completed};
     record_copy(&spec_type, &last->spec, &entry->spec);
-    if (last->unfinished && first->unfinished)
-        entry->trial = last->untried ? TRIAL_PENDING : TRIAL_FAILED;
+    if (last->unfinished && first->unfinished) /* whether it had failed or was replaced too soon */
+        entry->trial = TRIAL_PENDING;
     else
         entry->trial = last->untried && first->untried ? TRIAL_SPARED : TRIAL_PASSED;
     return true;

@@ -127,8 +127,7 @@ static void note_secrets(struct builder *b, const char *name, const struct spec 
             if (strncmp(was, source, (size_t)len + 1) != 0 || version_in(was) <= version_in(source))
                 continue;
             add_note(b, name, REASON_ROLLED_BACK,
-                     "%s.%s has version %" PRId64 " of secret %.*s again, instead of %" PRId64
-                     "; the next deploy gives it the newest",
+                     "%s.%s has version %" PRId64 " of secret %.*s again, instead of %" PRId64,
                      b->stack.name, name, version_in(source), len, source, version_in(was));
             break;
         }
@@ -393,6 +392,20 @@ static void note_mix(struct builder *b, const struct deploy_record *target)
     }
 }
 
+static void note_skipped(struct builder *b, const struct deploy_record *target)
+{
+    const struct deploy_record *undone =
+        deploy_history_origin(&b->history, deploy_history_last(&b->history));
+    const struct deploy_record *before = deploy_history_before(&b->history, undone);
+    const struct recorded_service *failed =
+        before && before > target ? deploy_history_find_failure(&b->history, before) : NULL;
+    if (failed)
+        add_note(b, failed->name, REASON_ROLLED_BACK,
+                 "deploy %" PRId64 " is skipped, because its service %s %s", before->number,
+                 failed->name,
+                 failed->trial == TRIAL_FAILED ? "failed" : "had not been seen to work");
+}
+
 static bool changes_anything(const struct builder *b)
 {
     const struct change_stack_deploy *change = &b->out->change;
@@ -451,12 +464,24 @@ static int build_for_stack(struct builder *b, struct err *err)
     if (to != 0 && check_chosen(b, target, err) < 0)
         return err->code;
     restore_stack(b, target);
+    /* Somebody who goes back step by step would get stuck at a deploy that differs only in a job.
+     */
+    const struct deploy_record *further;
+    while (to == 0 && deploy_record_is_rollback(last) && !changes_anything(b) &&
+           (further = deploy_history_target_of(&b->history, target)) && !further->is_too_large) {
+        record_release(&rollback_type, b->out);
+        memset(b->fates, 0, b->n * sizeof(*b->fates));
+        restore_stack(b, target = further);
+    }
     if (!changes_anything(b))
-        return err_set_reason(err, to ? ERR_INVALID : ERR_NOTFOUND,
-                              to ? REASON_REVISION_IS_CURRENT : REASON_NO_SUCH_REVISION, name,
-                              "nothing to roll back: %.63s is as after deploy %" PRId64
-                              ", apart from what a rollback keeps; see 'wherry history %.63s'",
-                              name, target->number, name);
+        return err_set_reason(
+            err, to ? ERR_INVALID : ERR_NOTFOUND,
+            to ? REASON_REVISION_IS_CURRENT : REASON_NO_SUCH_REVISION, name,
+            "nothing to roll back: %.63s is as after deploy %" PRId64
+            ", apart from what a rollback keeps; pick another from 'wherry history %.63s'",
+            name, target->number, name);
+    if (to == 0)
+        note_skipped(b, target);
     note_mix(b, target);
     return 0;
 }

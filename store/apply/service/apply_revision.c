@@ -12,6 +12,7 @@
 #include "store/apply/task/revision_proof.h"
 #include "store/level.h"
 #include "store/spec/spec_change.h"
+#include "store/storage/write_rule.h"
 #include "store/task/run_once.h"
 
 enum {
@@ -125,6 +126,7 @@ static void keep_revision(struct apply *apply, const struct service *service,
     revision.unfinished = store_level(apply->store) >= UNFINISHED_LEVEL &&
                           (!rollout_is_settled(service->rollout) || evidence_is_against(service));
     revision.untried = service->proof == PROOF_UNTRIED;
+    revision.removed = store_level(apply->store) >= WRITE_RULE_LEVEL && service->removed;
     revision.completed =
         store_level(apply->store) >= UNFINISHED_LEVEL && has_completed(service, census);
     revision.spec.restart.implicit &= !census->current_lasted;

@@ -122,7 +122,8 @@ static int roll_back(struct apply *apply, struct service *service, int64_t revis
     if (!changed || service->revision == before)
         return err_set_reason(err, ERR_INVALID, REASON_REVISION_IS_CURRENT, title,
                               "service %s is already at revision %" PRId64 "", title, revision);
-    apply_rollback_mark(apply, service, message);
+    apply_rollback_mark(apply, service,
+                        &(struct deploy_rollback){.message = (char *)(uintptr_t)message});
     return 0;
 }
 

@@ -401,7 +401,7 @@ static void restore_service(struct deploy *deploy, struct service *service, stru
         deploy->apply, service, spec, cause, deploy->services, deploy->services_n);
     if (service->revision == revision)
         return;
-    apply_rollback_mark(deploy->apply, service, rollback->message);
+    apply_rollback_mark(deploy->apply, service, rollback);
     deploy->renewed[service - deploy->services] = service->rollout == ROLLOUT_ROLLING_BACK;
 }
 

@@ -148,7 +148,8 @@ went_back() {
 
 # The stack was deployed three times before deploys were recorded.
 stack_went_back() {
-    w 1 rollback shop && w 1 inspect shop.web --json | jq -e '.[0].spec.command == ["say", "two", "wait"]' &&
+    web_says() { w 1 inspect shop.web --json | jq -e --arg text "$1" '.[0].spec.command[1] == $text'; }
+    w 1 rollback shop 2 && web_says two && w 1 rollback shop && web_says one &&
         is "$(w 1 exec shop.rows /hold cat /data/rows)" "rows of the shop"
 }
 
@@ -163,7 +164,7 @@ for version in $releases; do
     ! has_lifecycle || lifecycle_cases "$version"
     restored
     ! has_sites || bundles_installed
-    test_case "$version: a stack goes back to its previous deploy" stack_went_back
+    test_case "$version: a stack goes back to its earlier deploys" stack_went_back
 done
 
 # --- what the last of them offered ----------------------------------------------------------------

@@ -43,7 +43,7 @@ test_case "a rollback in the project's directory undoes only the scaling" \
 test_case "the next one goes further back" eval 'w 1 rollback shop && runs one shop.web'
 test_case "the scheduled job has gone back too" prints 'release one' eval 'w 1 job run shop.nightly && w 1 logs shop.nightly'
 test_case "checkout writes the project that runs" \
-    eval 'w 1 checkout -o "$LAB_RUN/copy" shop && has_no_change "$LAB_RUN/copy" && grep -x RELEASE=one "$LAB_RUN/copy/.env"'
+    eval 'w 1 checkout -o "$LAB_RUN/copy" shop && has_no_change "$LAB_RUN/copy" && grep -x "RELEASE=.one." "$LAB_RUN/copy/.env"'
 test_case "a release that adds a crashing service fails" exits 1 shop one 1 "  added: {<<: *base, command: ['false'], restart: always}"
 test_case "its rollback removes that service" eval 'w 1 rollback shop && has_no_change "$LAB_RUN/copy" && soon lacks shop.added w 1 ls'
 

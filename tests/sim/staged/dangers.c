@@ -368,6 +368,14 @@ STAGED_RUN(dangers_a_new_port_bypasses_the_protection_of_a_site)
     expect(lines(succeeds(N1, DEPLOY " --strict"), "port 8080 of app.web is open to everybody"));
 }
 
+STAGED_RUN(dangers_a_first_deploy_warns_of_the_port_of_an_isolated_service)
+{
+    form_cluster_of(1);
+    compose("app", "services: {web: {image: web, ports: ['8080:80'], networks: [back]}}\n"
+                   "networks: {back: {internal: true}}\n");
+    expect(lines(succeeds(N1, DEPLOY), "only internal networks, but its port 8080 is open"));
+}
+
 STAGED_RUN(dangers_a_change_of_a_network_is_in_the_plan)
 {
     static const char file[] = "services: {web: {image: web, ports: ['8080:80'], networks: [%s]}}\n"

@@ -136,6 +136,31 @@ STAGED_RUN(a_pruned_service_comes_back_with_its_config)
     expect(release_of("b") == 1);
 }
 
+STAGED_RUN(the_files_that_a_rollback_returned_to_keep_its_config)
+{
+    static const char file[] = "configs: {c: {content: release %d}}\n"
+                               "services: {a: {image: a, configs: [c], environment: {SERVICE: a}}}";
+    form_cluster_of(1);
+    for (int release = 1; release <= 2; release++) {
+        compose("app", file, release);
+        succeeds(N1, DEPLOY);
+    }
+    succeeds(N1, "rollback app");
+    exits(2, N1, "plan --exit-code -f app/compose.yaml");
+    compose("app", file, 1);
+    succeeds(N1, "plan --exit-code -f app/compose.yaml");
+}
+
+STAGED_RUN(a_rollback_by_service_act_returns_its_warnings)
+{
+    form_cluster_of(1);
+    deploy_two(1, "", NULL);
+    deploy_two(2, MOUNT, NULL);
+    expect(lines(succeeds(N1, "browser %s service.act {\"name\":\"app.a\",\"action\":\"back\"}",
+                          admin_token()),
+                 "\"warnings\".*instead of volume app_data"));
+}
+
 STAGED_RUN(a_service_that_was_removed_by_hand_does_not_come_back)
 {
     form_cluster_of(1);
@@ -244,6 +269,41 @@ STAGED_RUN(the_last_good_deploy_outlasts_more_failures_than_are_kept)
     expect(release_of("a") == 1);
 }
 
+static void deploy_shop(int release, int status)
+{
+    compose("shop",
+            "services: {app: {image: app, environment: {SERVICE: shop.app, RELEASE: %d},"
+            " healthcheck: {test: [CMD, check], interval: 1s}}}",
+            release);
+    exits(status, N1, "deploy -f shop/compose.yaml");
+}
+
+/* Returns the release that a rollback returns to, if the second began to crash after @worked_ms. */
+static int roll_back_after_crashes(int64_t worked_ms)
+{
+    form_cluster_of(1);
+    deploy_shop(1, 0);
+    deploy_shop(2, 0);
+    pass_time(worked_ms);
+    programs_break(0, APP, true);
+    pass_time(30000);
+    deploy_shop(3, 1);
+    programs_break(0, APP, false);
+    succeeds(N1, "rollback shop");
+    return release_of("shop.app");
+}
+
+STAGED_RUN(a_release_that_has_kept_exiting_since_its_rollout_has_failed)
+{
+    expect(roll_back_after_crashes(7000) == 1);
+    expect(lines(transcript(), "deploy 2 is skipped, because its service app failed"));
+}
+
+STAGED_RUN(a_release_that_has_worked_for_long_is_not_blamed_for_crashes)
+{
+    expect(roll_back_after_crashes(3600000) == 2);
+}
+
 /* --- work that has not begun ------------------------------------------------------------------ */
 
 static int second_migrations, second_webs;
@@ -313,6 +373,18 @@ STAGED_RUN(an_automatic_rollback_withdraws_a_migration_that_is_a_job)
     withdraw_migration(AS_JOB, NULL);
 }
 
+STAGED_RUN(rollbacks_get_past_a_deploy_that_changed_only_a_migration)
+{
+    static const int releases[] = {1, 2, 3, 0, 2, 4, 0, 0}; /* 0 is a rollback */
+    form_cluster_of(1);
+    for (size_t i = 0; i < ARRAY_SIZE(releases); i++) {
+        write_chain(releases[i], "", "pause", "deploy: {mode: replicated-job}");
+        succeeds(N1, releases[i] ? DEPLOY : "rollback app");
+        pass_time(11000);
+    }
+    expect(release_of("web") == 1);
+}
+
 STAGED_RUN(a_rollback_skips_a_release_whose_migration_never_ran)
 {
     form_cluster_of(1);
@@ -358,10 +430,12 @@ STAGED_RUN(a_safe_deploy_that_fails_is_undone_as_a_whole_without_an_outage)
     deploy_broken_a("", "");
     expect(!was_down && release_of("a") == 1 && release_of("b") == 1);
     expect(lines(succeeds(N1, "history app"), "^3 .* automatic rollback to 1 "));
+    expect(lines(transcript(), "1 of 2 services failed and were rolled back"));
+    expect(!lines(wherry(N1, "status")->output, "app.b"));
     expect(lines(exits(3, N1, "rollback app"), "already rolled back automatically"));
     write_two(1, "", "");
-    succeeds(N1, "deploy -f app/compose.yaml");
     succeeds(N1, "plan --exit-code -f app/compose.yaml");
+    succeeds(N1, "deploy -f app/compose.yaml");
     succeeds(N1, "status");
 }
 
@@ -369,8 +443,21 @@ STAGED_RUN(a_safe_deploy_leaves_a_service_that_has_written_its_volume)
 {
     deploy_broken_a("", MOUNT);
     expect(release_of("a") == 1 && release_of("b") == 2);
+    expect(lines(transcript(), "still in effect; run 'wherry rollback app'"));
+    expect(!lines(succeeds(N1, "history app"), "undone"));
     succeeds(N1, "rollback app");
-    expect(release_of("b") == 1);
+    expect(release_of("b") == 1 && lines(succeeds(N1, "history app"), "^2 .* failed, undone "));
+}
+
+STAGED_RUN(a_safe_deploy_without_its_image_says_that_it_will_be_undone)
+{
+    form_cluster_of(1);
+    succeeds(N1, "cluster set safe_deploys=on");
+    deploy_two(1, "", "");
+    world->registry_away = true;
+    compose("app", "services: {a: {image: other, environment: {SERVICE: a, RELEASE: 2}}}");
+    expect(lines(exits(1, N1, DEPLOY), "will be rolled back unless"));
+    within(60, lines(succeeds(N1, "history app"), "automatic rollback to 1"));
 }
 
 STAGED_RUN(a_file_that_asks_to_pause_pauses_in_a_safe_deploy)

@@ -168,7 +168,7 @@ static void draw_numbers(struct author *a, struct stack_file *file)
         db->copies = db->copies == 2 ? 1 : 2;
     if (!app->storage && chance(a, 35))
         app->replicas = 1 + below(a, REPLICAS_MAX);
-    if (a->theme->is_calm && chance(a, 40))
+    if (a->theme->is_calm && a->theme->sidecar_percent && chance(a, 40))
         file->is_network_open ^= true;
 }
 

@@ -56,12 +56,44 @@ static void a_new_task_does_not_start_where_a_host_path_has_lost_its_home(void *
     data_index_free(index);
 }
 
+/* One deploy takes the path from db, and brings back heir, which had it before its removal. */
+static void an_old_task_waits_for_a_service_that_has_come_back(void **state)
+{
+    struct world *w = *state;
+    struct mount_spec mount = {.kind = MOUNT_BIND, .source = "/srv/data", .target = "/data"};
+    const struct spec writer = {.mounts = &mount, .mounts_n = 1};
+    const struct service db = {.id = 1, .stack = "app", .name = "db", .revision = 2};
+    const struct service heir = {
+        .id = 2, .stack = "app", .name = "heir", .revision = 2, .spec = writer};
+    const struct task old = {
+        .id = 3, .service_id = 1, .stack = "app", .service = "db", .revision = 1, .node_id = 1};
+    const struct task new = {.id = 4,
+                             .service_id = 2,
+                             .stack = "app",
+                             .service = "heir",
+                             .revision = 2,
+                             .node_id = 1,
+                             .state = TASK_RUNNING};
+    struct revision revisions[] = {
+        {.service_id = 1, .revision = 1, .spec = writer, .created_index = 9},
+        {.service_id = 2, .revision = 1, .spec = writer, .created_index = 9}};
+    const struct write_claim claims[] = {{&old, &writer, &db, revisions, 2},
+                                         {&new, &writer, &heir, revisions, 2}};
+    init_cluster(w);
+    assert_int_equal(write_rule_ask_store(w->store, claims, claims + 1, 1).refusal, WRITE_ALLOWED);
+    revisions[1].removed = true;
+    assert_int_equal(write_rule_ask_store(w->store, claims, claims + 1, 1).refusal,
+                     WRITE_OTHER_SERVICE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_task_is_neither_created_nor_released_away_from_its_volume,
                                         world_setup, world_teardown),
         cmocka_unit_test(a_new_task_does_not_start_where_a_host_path_has_lost_its_home),
+        cmocka_unit_test_setup_teardown(an_old_task_waits_for_a_service_that_has_come_back,
+                                        world_setup, world_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

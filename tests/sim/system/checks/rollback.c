@@ -17,13 +17,14 @@ struct lineup {
 };
 
 static struct undo_state {
-    struct lineup worked; /* the last that was seen to work, if no person has gone back since */
-    struct lineup target; /* what @worked was at the last deploy that changed something */
-    int deploys;          /* that may have changed something since @worked */
-    bool is_exact;        /* only one deploy lies between @target and now */
-    struct lineup first;  /* that each service has been seen to run */
-    struct lineup before; /* the last rollback */
-    bool is_alone;        /* nothing else was changing the stack's files then */
+    struct lineup worked;    /* the last that was seen to work, if no person has gone back since */
+    struct lineup target;    /* what @worked was at the last deploy that changed something */
+    int deploys;             /* that may have changed something since @worked */
+    bool is_exact;           /* only one deploy lies between @target and now */
+    struct lineup first;     /* that each service has been seen to run */
+    struct lineup before;    /* the last rollback */
+    bool is_apart[SERVICES]; /* it has been removed by hand, rolled back or paused by itself */
+    bool is_alone;           /* nothing else was changing the stack's files then */
     bool was_spared[SERVICES][RELEASES_MAX]; /* it ran no task, or its failures were ignored */
 } undo[STACKS];
 
@@ -109,6 +110,9 @@ static void note_working_stacks(void)
             }
             works &= guarantees_know_service(stack, role) &&
                      releases_service(stack, role, now.releases[role])->defect == WORKS;
+            undo[stack].is_apart[role] |= s && str_ends(str_or_empty(s->rollout), "paused");
+            undo[stack].is_apart[role] |=
+                s && cause_is_rollback(s->cause) && !is_one_deploy(stack, &now, 0);
             undo[stack].was_spared[role][now.releases[role]] |= s && (s->stopped || !s->replicas);
         }
         if (!works)
@@ -149,6 +153,7 @@ static void on_undo_step(const struct step *step)
         if (!step_concerns(step, stack, role) || !(effects & (CHANGES | ROLLS_BACK)))
             continue;
         u->deploys++;
+        u->is_apart[role] |= effects & (REMOVES | ROLLS_BACK) && step_names_service(step);
         if (effects & (ROLLS_BACK | REMOVES | RETRIES | UPDATES))
             u->worked = (struct lineup){0};
         if (effects & (REMOVES | UPDATES) || (effects & ROLLS_BACK && step_names_service(step)))
@@ -200,7 +205,7 @@ static void judge_rollback(const struct user_command *c)
         (c->status != 0 && !has_changed))
         return;
     for (int role = 0; role < SERVICES; role++)
-        if (warns_of(c, role_title(stack, role))) {
+        if (goes_back(role) && u->is_apart[role] && warns_of(c, role_title(stack, role))) {
             permit = permit_grant(PERMIT_MIXED, OF_SERVICE(stack, role), NULL);
             mixed |= 1U << role;
         }
