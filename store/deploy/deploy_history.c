@@ -46,7 +46,8 @@ const struct recorded_service *deploy_history_find_failure(const struct deploy_h
         const struct recorded_service *then = &record->services[i];
         const struct recorded_service *now =
             deploy_record_find(deploy_history_last(history), then->name);
-        if (then->trial >= TRIAL_SPARED || then->removed || then->withdrawn ||
+        const bool stays_removed = then->removed && (!now || now->removed);
+        if (then->trial >= TRIAL_SPARED || stays_removed || then->withdrawn ||
             (deploy_record_runs_once(then) && !then->is_migration))
             continue;
         /* A service that has been broken for weeks must not undo all that came since. */

@@ -73,6 +73,9 @@ bool diagnose_rollout(const struct view *view, const struct plan *plan,
                    awaited->slot, next_step_of(service, awaited));
     else if (outdated == 0)
         return false;
+    else if (service->spec.sidecar && updated == 0)
+        buf_printf(&text, "waits for the update of %s.%s", service->stack,
+                   service->spec.network_of);
     else if (delay_ms > 0 && updated > 0)
         buf_printf(&text, "waits for the delay of %" PRId64 " s between tasks",
                    (delay_ms + 999) / 1000);

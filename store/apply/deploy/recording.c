@@ -199,6 +199,20 @@ void recording_end(struct apply *apply, struct recording *recording,
     trim_history(apply, history, stack.name);
 }
 
+void recording_note_removal(struct apply *apply, const struct service *service)
+{
+    cleanup_recording struct recording recording = recording_begin(apply, service->stack);
+    const struct deploy_record *last = deploy_history_last(&recording.before);
+    const struct recorded_service *judged = deploy_record_find(last, service->name);
+    cleanup_of(deploy_record) struct deploy_record row = {0};
+    if (!judged || store_get(apply->store, TABLE_DEPLOY_RECORD, last->id, &row) < 0)
+        return;
+    for (size_t i = 0; i < row.services_n; i++)
+        if (str_equal(row.services[i].name, service->name))
+            row.services[i].trial = judged->trial;
+    save_record(apply, &row);
+}
+
 /* --- stacks of earlier releases --------------------------------------------------------------- */
 
 void recording_migrate(struct apply *apply)

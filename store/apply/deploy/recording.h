@@ -28,6 +28,9 @@ struct recording recording_begin(struct apply *apply, const char *stack);
 void recording_end(struct apply *apply, struct recording *recording,
                    const struct change_stack_deploy *change);
 
+/* Store in the last record whether @service has worked, because a person is about to remove it. */
+void recording_note_removal(struct apply *apply, const struct service *service);
+
 /* Free what @recording owns. */
 void recording_release(struct recording *recording);
 #define cleanup_recording __attribute__((cleanup(recording_release)))

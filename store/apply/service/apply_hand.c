@@ -6,6 +6,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/deploy/recording.h"
 #include "store/apply/storage/heir.h"
 #include "store/level.h"
 #include "store/spec/sidecars.h"
@@ -157,6 +158,9 @@ int apply_service_retire(struct apply *apply, const struct change_service_retire
         return err->code;
     cleanup_of(stack) struct stack stack = {0};
     struct sidecars sidecars = sidecars_of(apply->store, &service);
+    for (size_t i = 0; i < sidecars.n; i++)
+        recording_note_removal(apply, &sidecars.items[i]);
+    recording_note_removal(apply, &service);
     service_mark_removed(apply, &service);
     for (size_t i = 0; i < sidecars.n; i++)
         service_mark_removed(apply, &sidecars.items[i]);

@@ -150,6 +150,7 @@ went_back() {
 stack_went_back() {
     web_says() { w 1 inspect shop.web --json | jq -e --arg text "$1" '.[0].spec.command[1] == $text'; }
     w 1 rollback shop 2 && web_says two && w 1 rollback shop && web_says one &&
+        w 1 rollback shop 3 && web_says three &&
         is "$(w 1 exec shop.rows /hold cat /data/rows)" "rows of the shop"
 }
 

@@ -171,6 +171,23 @@ STAGED_RUN(a_service_that_was_removed_by_hand_does_not_come_back)
     expect(release_of("a") == 1 && running("b") == 0);
 }
 
+STAGED_RUN(a_rollback_skips_the_release_of_a_service_that_was_removed_as_broken)
+{
+    form_cluster_of(1);
+    deploy_two(1, "", "");
+    compose("app", "services: {a: {image: a, environment: {SERVICE: a, RELEASE: 2}},"
+                   " b: {image: b, environment: {SERVICE: b, RELEASE: 2, DOES: fail}}}");
+    exits(1, N1, DEPLOY);
+    for (int release = 3; release <= 4; release++) {
+        succeeds(N1, "rm app.b");
+        deploy_two(release, "", "");
+    }
+    succeeds(N1, "rollback app");
+    expect(release_of("a") == 3 && release_of("b") == 3);
+    succeeds(N1, "rollback app");
+    expect(release_of("a") == 1 && release_of("b") == 1);
+}
+
 STAGED_RUN(a_rollback_restores_a_scheduled_job_and_a_network)
 {
     form_cluster_of(1);

@@ -115,6 +115,8 @@ static void judge_stop(const struct box *b, struct permit_object who, int exit_c
 {
     const unsigned exceptions = PERMIT(LOST_NODE) | PERMIT(NO_LEASE) | PERMIT(BACKUP_STOP);
     (void)exit_code;
+    if (who.role == SIDECAR && count_serving(role_title(who.stack, APP)) == 0)
+        return; /* it is of no use without its partner, whose stop is judged by itself */
     if (!b->serves || b->asleep_run == b->run || b->unready_run == b->run ||
         machine_is_in_shutdown(b->machine) || permit_find(PERMIT(ASKED_STOP), who))
         return;

@@ -164,7 +164,8 @@ static void judge_task_plan(const struct task_info *t, int role, const struct pe
 {
     const char *node = find_item("place", t->name)
                            ?: find_item("replace", t->name) ?: find_item("move", t->name);
-    cleanup_free char *wait = str_printf(":wait:%s.", t->service);
+    cleanup_free char *wait = str_printf(
+        ":wait:%s.", role == SIDECAR ? role_title(planned.step->about.stack, APP) : t->service);
     bool is_new = true;
     for (size_t i = 0; i < planned.tasks.tasks_n; i++)
         is_new &= planned.tasks.tasks[i].id != t->id;

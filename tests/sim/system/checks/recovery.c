@@ -118,6 +118,15 @@ static bool is_unreachable(int stack, int role)
     return false;
 }
 
+/* Then its old tasks keep a sidecar that has been removed. */
+static bool awaits_update(int stack, int role)
+{
+    const struct service_info *s = census_service(stack, role);
+    return s && !s->stopped && s->updated < s->running &&
+           (is_explained(stack, role) || waits_for_problem(stack, role) ||
+            census_has_note(stack, role, "rollout_paused"));
+}
+
 /* Returns the kind of violation that this service would be if it stayed as it is, or NULL. */
 static const char *find_fault(int stack, int role)
 {
@@ -129,6 +138,8 @@ static const char *find_fault(int stack, int role)
         return s && !s->stopped && count_serving(name) < s->replicas && !has_obstacle(stack, role)
                    ? "down-without-cause"
                    : NULL;
+    if (role == SIDECAR && !s && awaits_update(stack, APP))
+        return NULL;
     if (s && s->stopped && !is_stopped[stack][role])
         return "stopped-unasked";
     if (!s || s->stopped)

@@ -177,8 +177,9 @@ static void judge_target(int stack, int role, int release, int before)
     const struct undo_state *u = &undo[stack];
     const struct service_file *file = releases_service(stack, role, release);
     const int target = u->target.ids[role] == u->before.ids[role] ? u->target.releases[role] : 0;
-    const bool is_defective = release != before && file->defect != WORKS;
-    bool holds = release == before || goes_back(role);
+    const bool is_defective = release != before && file->defect != WORKS && role != JOB;
+    const bool is_scheduled = service_file_has(releases_any(stack, role), "schedule:");
+    bool holds = release == before || goes_back(role) || is_scheduled;
     if (goes_back(role) && target && before > target)
         holds &= u->is_exact ? release == target : release >= target && release <= before;
     const struct permit *permit =
