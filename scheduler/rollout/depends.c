@@ -120,9 +120,10 @@ static bool has_run(const struct service_tasks *service)
     bool job = mode_is_job(service->service->spec.mode);
     for (size_t i = 0; i < service->n; i++) {
         const struct task *task = service->tasks[i];
-        /* One that was ending before a deploy began no rollout that would hold its slot back. */
-        const bool is_left_over =
-            task->desired == DESIRED_END && rollout_is_settled(service->service->rollout);
+        /* One that was ending or over before a deploy began no rollout that would hold slots back.
+         */
+        const bool is_left_over = (task->desired == DESIRED_END || task->state == TASK_FAILED) &&
+                                  rollout_is_settled(service->service->rollout);
         bool counts = (!job && !is_left_over) || task->revision == service->service->revision;
         if (counts && (task->run > 0 || task->state == TASK_RUNNING))
             return true;

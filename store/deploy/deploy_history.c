@@ -57,6 +57,18 @@ const struct recorded_service *deploy_history_find_failure(const struct deploy_h
     return NULL;
 }
 
+/* A rollback that was replaced too soon to tell is as good as what it has restored. */
+static bool is_trusted(const struct deploy_history *history, const struct deploy_record *record)
+{
+    const struct recorded_service *failure = deploy_history_find_failure(history, record);
+    const struct deploy_record *restored = deploy_history_find(history, record->restores);
+    if (record->kind == KIND_AUTOMATIC_ROLLBACK && record->restores == 0)
+        return false; /* it has left a part of a failed deploy */
+    return !failure ||
+           (restored && restored < record && deploy_record_outcome(record) != TRIAL_FAILED &&
+            is_trusted(history, restored));
+}
+
 const struct deploy_record *deploy_history_target(const struct deploy_history *history)
 {
     return deploy_history_target_of(history, deploy_history_last(history));
@@ -65,11 +77,8 @@ const struct deploy_record *deploy_history_target(const struct deploy_history *h
 const struct deploy_record *deploy_history_target_of(const struct deploy_history *history,
                                                      const struct deploy_record *record)
 {
-    while ((record = deploy_history_before(history, deploy_history_origin(history, record)))) {
-        const bool is_half_failed =
-            record->kind == KIND_AUTOMATIC_ROLLBACK && record->restores == 0;
-        if (!is_half_failed && !deploy_history_find_failure(history, record))
-            break;
-    }
+    do
+        record = deploy_history_before(history, deploy_history_origin(history, record));
+    while (record && !is_trusted(history, record));
     return record;
 }

@@ -1130,6 +1130,8 @@ void agent_adopt(struct agent *a, const struct container_state *state)
         a->view.run = state->run;
     a->has_lasted = a->view.run > a->view.task.attempts + 1;
     a->view.attempts = reported_attempts(a);
+    if (counts_all_attempts(a)) /* each run before the last has used up one */
+        a->view.attempts = MAX(a->view.attempts, MIN(a->view.task.attempts, state->run - 1));
     /* After a start that failed early, the container still has the exit code of the run before. */
     const bool never_began = state->status != CONTAINER_RUNNING && state->run < a->view.run &&
                              a->view.state != TASK_RUNNING;

@@ -2,6 +2,8 @@
 /* Jobs: their runs, parallelism, retries, deadlines and schedules, and what is kept of them. */
 #include "stage.h"
 
+#include <signal.h>
+
 #include "base/fs/file.h"
 
 #include <inttypes.h>
@@ -311,6 +313,23 @@ STAGED_RUN(a_job_that_fails_slowly_uses_up_its_attempts)
     programs_on_start = count_starts;
     succeeds(N1, "deploy --detach -f app/compose.yaml");
     pass_time(90000);
+    expect(starts == 2 && str_equal(runs(N1, "{state}"), "failed\n"));
+}
+
+STAGED_RUN(a_job_gets_no_further_attempt_from_a_new_daemon)
+{
+    form_cluster_of(1);
+    compose("app", "services: {job: {image: job, environment: {SERVICE: job, DOES: once-fail, "
+                   "STARTS_MS: 15000},"
+                   " deploy: {mode: replicated-job, restart_policy: {max_attempts: 1}}}}");
+    programs_on_start = count_starts;
+    succeeds(N1, "deploy --detach -f app/compose.yaml");
+    within(30, starts == 2);
+    pass_time(2000);
+    daemon_signal(N1, SIGKILL);
+    pass_time(1000);
+    daemon_start(N1);
+    pass_time(60000);
     expect(starts == 2 && str_equal(runs(N1, "{state}"), "failed\n"));
 }
 

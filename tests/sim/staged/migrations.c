@@ -655,3 +655,22 @@ STAGED_RUN(a_migration_that_fails_during_a_drain_does_not_run_on_the_next_node)
 {
     drain_before_migration_starts("fail");
 }
+
+STAGED_RUN(a_new_replica_waits_for_its_migration_although_the_old_one_has_failed_for_good)
+{
+    static const char file[] =
+        "services:\n"
+        "  migrate: {image: migrate, restart: 'no',"
+        " environment: {SERVICE: migrate, RELEASE: %d, STARTS_MS: 15000, DOES: once}}\n"
+        "  web: {image: web, restart: 'on-failure:1', scale: %d,"
+        " environment: {SERVICE: web, DOES: %s},"
+        " depends_on: {migrate: {condition: service_completed_successfully}}}\n";
+    form_cluster_of(1);
+    compose("app", file, 1, 1, "fail");
+    exits(1, N1, "deploy -f app/compose.yaml");
+    compose("app", file, 2, 2, "serve");
+    succeeds(N1, "deploy --detach -f app/compose.yaml");
+    pass_time(10000);
+    expect(running("migrate") == 1 && running("web") == 0);
+    within(30, serving("web") == 2);
+}

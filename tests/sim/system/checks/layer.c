@@ -32,7 +32,8 @@ static void on_layer_step(const struct step *step)
     const struct action *action = step->action;
     const enum permit_kind kind = action->group == DISASTERS ? PERMIT_LOST_DISK : PERMIT_DELETED;
     FOR_EACH_SERVICE (stack, role)
-        if ((action->effects & (ROLLS_BACK | REMOVES | UPDATES) || action->needs & SCALABLE) &&
+        if ((action->effects & (ROLLS_BACK | REMOVES | UPDATES) ||
+             action->needs & (SCALABLE | A_PAUSED_ROLLOUT)) &&
             step_concerns(step, stack, role))
             permit_new_container(stack, role, step);
     for (struct layer_file *f = layer_files; f < layer_files + BOXES; f++)

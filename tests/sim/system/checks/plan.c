@@ -123,11 +123,12 @@ static void judge_service_plan(const char *name, bool scales, const struct permi
                                                                      : "keep";
     const bool is_setting =
         str_equal(done, "keep") && str_starts(str_or_empty(find_item("update", name)), ":true");
-    const bool is_alike = find_item("leave", name)
-                              ? str_equal(done, "keep")
-                              : str_equal(done, "scale") &&
-                                    (find_item("update", name) || now->spec.autoscale.max > 0 ||
-                                     (now->spec.sidecar && scales));
+    const bool is_alike =
+        find_item("leave", name)
+            ? str_equal(done, "keep") || (str_equal(done, "scale") && now->spec.sidecar)
+            : str_equal(done, "scale") &&
+                  (find_item("update", name) || now->spec.autoscale.max > 0 ||
+                   (now->spec.sidecar && scales));
     if (violates(CHECK_AS_PLANNED, find_item(done, name) || is_alike || is_setting, permit))
         violation("deploy-differs-from-plan", "the plan does not say '%s %s'", done, name);
 }

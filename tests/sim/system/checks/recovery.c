@@ -86,8 +86,7 @@ static bool has_obstacle(int stack, int role)
     for (int machine = 0; machine < NODES; machine++)
         found |= !census_node(machine) || !str_equal(census_node(machine)->availability, "active");
     /* A pod is updated as one, and its old tasks get no new sidecar. */
-    if (role == SIDECAR || role == APP)
-        found |= has_defect(stack, APP) || has_defect(stack, SIDECAR);
+    found |= role == SIDECAR ? has_obstacle(stack, APP) : role == APP && has_defect(stack, SIDECAR);
     if (needed == MIGRATE) {
         found |= !census_has_completed(stack, MIGRATE);
         needed = releases_any(stack, MIGRATE)->needs;

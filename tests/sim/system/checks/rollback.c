@@ -207,8 +207,10 @@ static void judge_rollback(const struct user_command *c)
         return;
     for (int role = 0; role < SERVICES; role++)
         if (goes_back(role) && u->is_apart[role] && warns_of(c, role_title(stack, role))) {
+            if (role == APP) /* a pod is rolled back as one */
+                permit_grant(PERMIT_MIXED, OF_SERVICE(stack, SIDECAR), NULL);
             permit = permit_grant(PERMIT_MIXED, OF_SERVICE(stack, role), NULL);
-            mixed |= 1U << role;
+            mixed |= 1U << role | (role == APP ? 1U << SIDECAR : 0);
         }
     if (!is_one_deploy(stack, &now, mixed))
         permit = NULL;
