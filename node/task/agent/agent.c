@@ -162,12 +162,21 @@ static void take_spec(struct agent *a, const struct task *task)
     a->view.spec = spec;
 }
 
-/* The row's attempts include failures before a start, so they never use up the restart policy. */
+/* Work that runs once has not recovered just because it took long to fail. */
+static bool counts_all_attempts(const struct agent *a)
+{
+    const struct restart_policy *policy = &a->view.spec.restart;
+    return policy->max_attempts > 0 && policy->window_ms == 0 && agent_runs_once(&a->view);
+}
+
+/* The row's attempts include failures before a start, so they never use up the restart policy. Work
+ * that runs once has used one for each earlier run, though. */
 static int64_t reported_attempts(const struct agent *a)
 {
     const int64_t allowed = a->view.spec.restart.max_attempts;
     const int64_t attempts = MIN(a->view.task.attempts, ADOPTED_ATTEMPTS_MAX);
-    return allowed > 0 ? MIN(attempts, allowed - 1) : attempts;
+    const int64_t used = counts_all_attempts(a) ? a->view.run - 1 : 0;
+    return allowed > 0 ? MIN(attempts, MAX(allowed - 1, used)) : attempts;
 }
 
 /* An earlier daemon may have reported runs that were not in the state from which this one started.
@@ -628,13 +637,6 @@ static void follow_restart_policy(struct agent *a, const struct run_end *end)
                                          a->view.spec.restart.max_delay_ms ?: DELAY_MAX_MS);
         agent_say(a, TASK_WAITING, end->reason, end->message);
     }
-}
-
-/* Work that runs once has not recovered just because it took long to fail. */
-static bool counts_all_attempts(const struct agent *a)
-{
-    const struct restart_policy *policy = &a->view.spec.restart;
-    return policy->max_attempts > 0 && policy->window_ms == 0 && agent_runs_once(&a->view);
 }
 
 /* A run has ended or could not begin, and the task goes on. */
@@ -1130,8 +1132,6 @@ void agent_adopt(struct agent *a, const struct container_state *state)
         a->view.run = state->run;
     a->has_lasted = a->view.run > a->view.task.attempts + 1;
     a->view.attempts = reported_attempts(a);
-    if (counts_all_attempts(a)) /* each run before the last has used up one */
-        a->view.attempts = MAX(a->view.attempts, MIN(a->view.task.attempts, state->run - 1));
     /* After a start that failed early, the container still has the exit code of the run before. */
     const bool never_began = state->status != CONTAINER_RUNNING && state->run < a->view.run &&
                              a->view.state != TASK_RUNNING;
