@@ -36,8 +36,8 @@ static long read_history(const struct step *step, const char *field)
 static void judge_old_files(const struct step *deploy)
 {
     struct user_command *plan = play_plan_again(deploy);
-    const char *change = guarantees_find_change(plan->output, true);
-    if (plan->status == 0 && violates(CHECK_ROLLBACK_PLAN, !change, NULL))
+    const char *change = str_or_empty(guarantees_find_change(plan->output, true));
+    if (plan->status == 0 && violates(CHECK_ROLLBACK_PLAN, !*change, NULL))
         violation("rollback-differs-from-files", "the plan of the old files says '%.*s'",
                   (int)strcspn(change, "\n"), change);
     user_command_free(plan);
