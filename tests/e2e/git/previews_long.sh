@@ -69,7 +69,7 @@ test_case "neither looks like a deleted branch" source_is shop '.previews[0].sta
 rm -r "$server/repositories/shop" && mv "$server/repositories/away" "$server/repositories/shop"
 
 branch shop
-test_case "a branch cannot take production's host" preview_is shop '.state == "failed" and (.error | contains("in use by stack shop"))'
+test_case "a branch cannot take production's host" preview_is shop '.state == "failed" and (.error | contains("shop.test is in use by another stack"))'
 branch waits
 test_case "the limit holds" source_is shop '(.previews | length) == 2 and .waiting == 1'
 test_case "status says so" shows "limit of previews" w 1 status
