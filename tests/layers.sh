@@ -90,6 +90,7 @@ runtime/builder            | images from Dockerfiles: buildah in a sandbox      
 runtime/files              | files of containers: copied, compared and saved            | runtime
 runtime/database           | databases in volumes: found, copied and tested             | runtime
 runtime/restic             | a repository of off-site backups: restic in a sandbox      | runtime
+runtime/moment             | a volume as it was at one moment, for its backup           | runtime/volume runtime/common
 runtime/drbd               | a copy of a replicated volume: its image, DRBD and XFS     | runtime
 runtime/volume             | volumes and their snapshots                                | runtime/container runtime/bundle runtime/image runtime/common
 runtime/container          | a container's lifecycle                                    | runtime

@@ -30,7 +30,7 @@ runtime/net/probe/rule_text.c             | table inet        | output of nft
 runtime/restic/restic_damage.c            | *                 | output of restic
 runtime/restic/restic_errors.c            | *                 | output of restic and ssh
 runtime/restic/restic_backup.c            | no such file      | output of restic
-runtime/database/sqlite_helper.c          | malformed         | output of SQLite
+runtime/database/sqlite_helper.c          | *                 | output of SQLite
 store/offsite/detect_database.c          | appendonly        | an option of Redis
 node/network/acme/lego.c                  | said              | output of lego
 node/backup/offsite/dump_load.c           | *                 | output of psql

@@ -125,6 +125,10 @@ void sandbox_write_public(struct sandbox *box, const char *path, const char *tex
 void sandbox_mount(struct sandbox *box, const char *source, const char *path,
                    enum sandbox_mode mode);
 
+/* Attach the detached mount @fd, from fsmount(2), at the absolute @path. It keeps its restrictions.
+ * @is_directory says what its root is, because nothing is read from it. @fd is borrowed. */
+void sandbox_attach(struct sandbox *box, int fd, const char *path, bool is_directory);
+
 /* Return true if sandbox_mount() includes submounts. This requires Linux 5.12, because older
  * kernels cannot restrict a whole tree of mounts. */
 bool sandbox_shows_submounts(void);

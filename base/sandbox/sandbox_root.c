@@ -126,6 +126,17 @@ void sandbox_mount(struct sandbox *box, const char *source, const char *path,
         make_mount_point(box, path, S_ISDIR(st.st_mode));
 }
 
+void sandbox_attach(struct sandbox *box, int fd, const char *path, bool is_directory)
+{
+    const int copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    if (copy < 0) {
+        fail(box, "mount", path);
+        return;
+    }
+    LIST_ADD(box->mounts) = (struct sandbox_mount){.path = str_copy(path + 1), .fd = copy};
+    make_mount_point(box, path, is_directory);
+}
+
 void sandbox_cover(struct sandbox *box, int fd, const char *path)
 {
     struct sandbox_mount *m = add_copy(box, fd, "", path, SANDBOX_READ);

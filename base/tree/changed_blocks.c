@@ -2,27 +2,23 @@
 #include "base/tree/changed_blocks.h"
 
 #include "base/base.h"
-#include "base/digest.h"
+#include "base/tree/block_hasher.h"
 
 #include <errno.h>
-#include <openssl/evp.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 enum {
-    POLY1305_KEY_BYTES = 32,
-    POLY1305_BYTES = 16,
     BLOCKS_PER_CALL = 64,
 };
 
 struct file_block {
     int64_t offset, end;
-    unsigned char hash[POLY1305_BYTES];
+    unsigned char hash[BLOCK_HASH_BYTES];
 };
 
 struct file_blocks {
-    EVP_MAC_CTX *mac; /* NULL until it is needed */
-    unsigned char key[POLY1305_KEY_BYTES];
+    struct block_hasher hasher;
     int fd;
     int64_t size, offset;
     int64_t data_end; /* there is no hole from @offset up to here */
@@ -39,7 +35,7 @@ struct file_blocks *file_blocks_new(void)
 
 void file_blocks_free(struct file_blocks *b)
 {
-    EVP_MAC_CTX_free(b->mac);
+    block_hasher_release(&b->hasher);
     free(b);
 }
 
@@ -52,21 +48,6 @@ void file_blocks_begin(struct file_blocks *b, int fd, int64_t size, const struct
     b->old = old;
     b->cursor = 0;
     b->now = now;
-}
-
-static void hash_block(struct file_blocks *b, struct file_block *block)
-{
-    size_t len = (size_t)(block->end - block->offset);
-    if (!b->mac) {
-        EVP_MAC *poly1305 = EVP_MAC_fetch(NULL, "POLY1305", NULL);
-        check(poly1305);
-        b->mac = EVP_MAC_CTX_new(poly1305);
-        EVP_MAC_free(poly1305);
-        random_bytes(b->key, sizeof(b->key));
-    }
-    check(b->mac && EVP_MAC_init(b->mac, b->key, sizeof(b->key), NULL) &&
-          EVP_MAC_update(b->mac, (const unsigned char *)b->data, len) &&
-          EVP_MAC_final(b->mac, block->hash, &len, sizeof(block->hash)));
 }
 
 /* The first old block that ends after the current offset, or NULL. */
@@ -110,7 +91,7 @@ static int read_block(struct file_blocks *b, struct tree_item *ret)
         return (int)n;
     struct file_block block = {.offset = b->offset, .end = b->offset + n};
     if (old || now)
-        hash_block(b, &block);
+        block_hasher_run(&b->hasher, b->data, (size_t)n, block.hash);
     if (now && (now->n & (now->n - 1)) == 0) /* grow at powers of two */
         now->list = mem_resize(now->list, now->n ? 2 * now->n : 1, sizeof(*now->list));
     if (now)

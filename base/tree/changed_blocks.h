@@ -2,9 +2,7 @@
 /*
  * changed_blocks - find the blocks of a file that have changed since it was last read.
  *
- * Blocks are compared by Poly1305 (RFC 8439), which is several times faster than SHA-256. Its
- * random key and its results never leave this process, so nobody can craft two different blocks
- * that compare as equal. Blocking; one thread at a time.
+ * Blocks are compared by their checksums (block_hasher.h). Blocking; one thread at a time.
  */
 #ifndef WHERRY_BASE_TREE_CHANGED_BLOCKS_H
 #define WHERRY_BASE_TREE_CHANGED_BLOCKS_H

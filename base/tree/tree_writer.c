@@ -283,9 +283,23 @@ int tree_writer_put_encoded(struct tree_writer *w, const void *data, size_t len,
     return 0;
 }
 
+/* btrfs clones only between files that agree on this flag (chattr +C), which databases often have.
+ */
+static bool adopt_nocow_flag(int to, int from)
+{
+    int wanted, flags;
+    if (ioctl(from, FS_IOC_GETFLAGS, &wanted) < 0 || ioctl(to, FS_IOC_GETFLAGS, &flags) < 0 ||
+        !((wanted ^ flags) & FS_NOCOW_FL))
+        return false;
+    flags = (flags ^ FS_NOCOW_FL) & ~(FS_COMPR_FL | FS_NOCOMP_FL);
+    return ioctl(to, FS_IOC_SETFLAGS, &flags) == 0;
+}
+
 bool tree_writer_clone(struct tree_writer *w, int fd)
 {
-    return w->file >= 0 && ioctl(w->file, FICLONE, fd) == 0;
+    return w->file >= 0 &&
+           (ioctl(w->file, FICLONE, fd) == 0 ||
+            (errno == EINVAL && adopt_nocow_flag(w->file, fd) && ioctl(w->file, FICLONE, fd) == 0));
 }
 
 int tree_writer_finish(struct tree_writer *w, struct err *err)

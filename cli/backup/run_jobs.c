@@ -278,7 +278,10 @@ static void print_outcome(const struct waiting *w, const struct offsite_job_info
     text_clean(line.data, &clean);
     if (!w->cli->json && !w->cli->quiet)
         puts(clean.data);
-    if (*str_or_empty(info->live_advice))
+    if (*str_or_empty(info->inconsistency))
+        cli_warn("warning: the backup of %s is not of one moment, and may not restore: %s",
+                 info->name, info->inconsistency);
+    else if (*str_or_empty(info->live_advice))
         cli_warn("warning: %s has a %s database, which was copied live and may not restore; %s",
                  info->name, info->live_database, info->live_advice);
 }

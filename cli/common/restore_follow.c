@@ -201,6 +201,9 @@ int restore_follow(struct cli *cli, const struct restore_options *o, const char 
     fflush(stdout);
     for (size_t i = 0; i < reply->notes_n; i++)
         cli_warn("%s", reply->notes[i]);
+    for (size_t i = 0; i < reply->restores_n && !waits; i++)
+        if (*str_or_empty(reply->restores[i].note))
+            cli_warn("%s: %s", reply->restores[i].name, reply->restores[i].note);
     const int rv = waits ? restore_await(cli, reply, o->timeout_ms, stdout, err) : 0;
     if (cli->json)
         cli_print_json_one(cli, &restore_list_reply_type, reply);

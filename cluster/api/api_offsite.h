@@ -140,6 +140,7 @@ struct offsite_job_info {
     /* The kind of database, such as "postgres", if the run copied its files while it was running.
      */
     char *live_database;
+    char *inconsistency; /* why the files are not of one moment, as a phrase; "" if they are */
     /* What to add to the Compose file to back up that database safely; "" if it has been added. */
     char *live_advice;
     /* @error and @reason are set if the last run failed. */

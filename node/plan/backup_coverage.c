@@ -75,18 +75,21 @@ static void put_schedules(const struct planning *p, const struct offsite_item *i
     }
 }
 
-/* Returns true for a copy of live files. */
-static bool put_method(const struct planning *p, const struct offsite_item *item, struct buf *out)
+/* A node of 0.11.0 takes a snapshot only with reflinks. */
+static enum offsite_method put_method(const struct planning *p, const struct offsite_item *item,
+                                      struct buf *out)
 {
-    if (item->kind == OFFSITE_VOLUME && has_reflinks(p, item)) {
+    const bool has_key = *item->dump_service || item->stop;
+    if ((item->kind == OFFSITE_VOLUME && has_reflinks(p, item)) ||
+        (!has_key && store_level(p->store) >= OFFSITE_MOMENT_LEVEL)) {
         buf_puts(out, "; from a snapshot");
-        return false;
+        return OFFSITE_SNAPSHOT;
     }
     if (*item->dump_service)
         buf_printf(out, "; with the dump of %s", item->dump_service);
     else
         buf_puts(out, item->stop ? "; its services stop meanwhile" : "; from live files");
-    return !*item->dump_service && !item->stop;
+    return *item->dump_service ? OFFSITE_DUMP : item->stop ? OFFSITE_STOP : OFFSITE_LIVE;
 }
 
 static void plan_storage(struct planning *p, const struct offsite_item *item)
@@ -97,9 +100,15 @@ static void plan_storage(struct planning *p, const struct offsite_item *item)
         return;
     }
     put_schedules(p, item, &detail);
-    bool is_live = put_method(p, item, &detail);
+    const enum offsite_method method = put_method(p, item, &detail);
     add(p, PLAN_BACKUP, item->item, "%s", detail.data);
-    if (!is_live || !*item->database)
+    if (method == OFFSITE_SNAPSHOT && str_equal(item->database, "redis"))
+        add(p, PLAN_BACKUP_RISK, item->item,
+            "%s has a redis database, which saves up to an hour late, so its backup can lack that "
+            "hour; add '--appendonly yes' to its command, or set x-wherry: {backup: false} for a "
+            "cache",
+            item->item);
+    if (method != OFFSITE_LIVE || !*item->database)
         return;
     cleanup_free char *advice = offsite_advice(p->store, item);
     add(p, PLAN_BACKUP_RISK, item->item,

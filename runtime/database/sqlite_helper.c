@@ -50,12 +50,42 @@ _Noreturn static void leave_with_error(sqlite3 *db)
     leave(code == SQLITE_CORRUPT || code == SQLITE_NOTADB ? HELPER_CORRUPT : EXIT_FAILURE, text);
 }
 
+static int on_count(void *arg, int n, char **values, char **names)
+{
+    (void)names;
+    *(bool *)arg = n > 0 && !str_equal(values[0], "0");
+    return 0;
+}
+
+/* An application can replace the built-in collations, and SQLite then takes its indexes for
+ * damaged. So complaints about such an index do not count. */
+static bool is_in_own_order(sqlite3 *db, const char *verdict)
+{
+    const char *index = strstr(verdict, " index ");
+    bool is_collated = false;
+    if (!index || !(str_starts(verdict, "non-unique entry in") || strstr(verdict, "missing from")))
+        return false;
+    char *query = sqlite3_mprintf("SELECT count(*) FROM pragma_index_xinfo(%Q) "
+                                  "WHERE upper(coll) IN ('NOCASE', 'RTRIM')",
+                                  index + strlen(" index "));
+    sqlite3_exec(db, query, on_count, &is_collated, NULL);
+    sqlite3_free(query);
+    return is_collated;
+}
+
+struct verdicts {
+    sqlite3 *db;
+    bool has_own_order;
+};
+
 static int on_verdict(void *arg, int n, char **values, char **names)
 {
+    struct verdicts *verdicts = arg;
     const char *text = n > 0 ? str_or_empty(values[0]) : "";
-    (void)arg;
     (void)names;
-    if (!str_equal(text, "ok"))
+    if (is_in_own_order(verdicts->db, text))
+        verdicts->has_own_order = true;
+    else if (!str_equal(text, "ok"))
         leave(HELPER_CORRUPT, strchr(text, '\n') ? strchr(text, '\n') + 1 : text);
     return 0;
 }
@@ -63,11 +93,14 @@ static int on_verdict(void *arg, int n, char **values, char **names)
 /* The quick check does without most of an application's own functions. */
 static int check_integrity(sqlite3 *db)
 {
-    const int rc =
-        sqlite3_exec(db, "PRAGMA ignore_check_constraints = 1; PRAGMA integrity_check(1)",
-                     on_verdict, NULL, NULL);
-    return rc == SQLITE_ERROR ? sqlite3_exec(db, "PRAGMA quick_check(1)", on_verdict, NULL, NULL)
-                              : rc;
+    struct verdicts verdicts = {.db = db};
+    int rc = sqlite3_exec(db, "PRAGMA ignore_check_constraints = 1; PRAGMA integrity_check",
+                          on_verdict, &verdicts, NULL);
+    if (rc == SQLITE_ERROR || (rc == SQLITE_OK && verdicts.has_own_order))
+        rc = sqlite3_exec(db, "PRAGMA quick_check(1)", on_verdict, &verdicts, NULL);
+    if (rc == SQLITE_OK && verdicts.has_own_order)
+        leave(HELPER_UNSUPPORTED, "an index is damaged, or needs the application's own collation");
+    return rc;
 }
 
 /* The first read undoes a journal, and closing applies a WAL. Neither parses the schema, so both

@@ -35,6 +35,7 @@
 #include <stdatomic.h>
 
 struct file_stamps;
+struct moment;
 struct runtime;
 
 enum {
@@ -93,6 +94,10 @@ struct restic_backup {
     const char *const *tags; /* NULL-terminated, without commas; may be NULL */
     const struct restic_source *sources;
     size_t sources_n;
+    /* If this is set, it is saved in place of the files of the first source, and no override may
+     * have a file. @draft_id is the snapshot of its draft, or NULL. */
+    struct moment *moment;
+    const char *draft_id;
     const struct restic_override *overrides;
     size_t overrides_n;
     /* If this list is not empty, only these entries of the first source are saved. */

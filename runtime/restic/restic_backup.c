@@ -7,9 +7,12 @@
 #include "base/text/json_path.h"
 #include "base/time/clock.h"
 #include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/moment/moment.h"
+#include "runtime/moment/view.h"
 #include "runtime/restic/restic_cache.h"
 #include "runtime/restic/restic_parent_snapshot.h"
 #include "runtime/restic/restic_snapshot_paths.h"
+#include "runtime/restic/restic_stream.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -21,6 +24,7 @@ enum {
     EXIT_INCOMPLETE = 3,
     NONCE_BYTES = 16,
     SHORT_ID_LEN = 8,
+    DRAFT_STALL_MS = 3600 * 1000, /* restic waits while the unneeded parts of a draft download */
 };
 
 struct saving {
@@ -30,6 +34,11 @@ struct saving {
     int64_t vanished;
     int64_t unreadable;
     char first_unreadable[200];
+    /* For a moment. */
+    const struct restic *r;
+    struct view *view;
+    struct restic_snapshot draft;
+    atomic_bool has_ended;
 };
 
 static char *make_marker(const struct restic_backup *backup)
@@ -204,7 +213,11 @@ static int save(const struct restic *r, struct saving *s, const char *marker_pat
     sandbox_write(&run.box, marker_path, marker);
     for (size_t i = 0; i < backup->sources_n; i++) {
         cleanup_free char *path = str_printf("%s/%s", backup->path, backup->sources[i].name);
-        sandbox_mount(&run.box, backup->sources[i].path, path, SANDBOX_READ);
+        if (i == 0 && s->view)
+            sandbox_attach(&run.box, view_mount_fd(s->view), path,
+                           S_ISDIR(moment_listing(backup->moment)->entries->mode));
+        else
+            sandbox_mount(&run.box, backup->sources[i].path, path, SANDBOX_READ);
     }
     add_selection(&run, backup);
     add_overrides(&run, backup);
@@ -225,6 +238,45 @@ static int save(const struct restic *r, struct saving *s, const char *marker_pat
                ? 0
                : err_set(err, ERR_FAILED,
                          "restic did not report a snapshot, so the backup counts as failed");
+}
+
+static void *open_draft_file(void *arg, const char *path)
+{
+    const struct saving *s = arg;
+    cleanup_free char *entry = str_printf("%s/%s", s->backup->sources[0].name, path);
+    return restic_stream_new(s->r, &s->draft, entry, &s->has_ended);
+}
+
+static int read_draft_file(void *stream, char *ret, size_t len, int64_t offset, struct err *err)
+{
+    return restic_stream_read(stream, ret, len, offset, err);
+}
+
+static void close_draft_file(void *stream)
+{
+    restic_stream_free(stream);
+}
+
+static int save_moment(const struct restic *r, struct saving *s, const char *marker_path,
+                       const char *marker, struct err *err)
+{
+    const struct moment_draft draft = {open_draft_file, read_draft_file, close_draft_file, s};
+    cleanup_free char *id = str_copy(s->backup->draft_id);
+    cleanup_free char *path = str_copy(s->backup->path);
+    struct restic patient = *r;
+    struct err cause;
+    if (moment_uses_draft(s->backup->moment))
+        patient.stall_ms = DRAFT_STALL_MS;
+    s->r = r;
+    s->draft = (struct restic_snapshot){.id = id, .path = path};
+    if (view_start(s->backup->moment, &draft, &s->view, err) < 0)
+        return err->code;
+    const int rv = save(&patient, s, marker_path, marker, err);
+    s->has_ended = true;
+    if (view_stop(steal(&s->view), &cause) == 0 || (rv < 0 && cause.code == ERR_CANCELED))
+        return rv;
+    *err = cause;
+    return err->code;
 }
 
 /* The cache has a file of that name, which saves starting restic again. */
@@ -277,7 +329,7 @@ int restic_backup(const struct restic *r, const struct restic_backup *backup,
         return rv;
     cleanup_free char *marker_path = str_printf("%s/" RESTIC_MARKER, backup->path);
     cleanup_free char *marker = make_marker(backup);
-    rv = save(r, &s, marker_path, marker, err);
+    rv = (backup->moment ? save_moment : save)(r, &s, marker_path, marker, err);
     if (!*s.saved.id)
         return rv;
     struct err cause;

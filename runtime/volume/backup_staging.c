@@ -14,15 +14,18 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <linux/magic.h>
 #include <sys/ioctl.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 enum {
     SERVICES_SHARE = 20, /* one part in so many of the disk stays free */
     SERVICES_MAX_BYTES = 1 << 30,
+    UNSHARED_BLOCKS_MAX = 256, /* of a copy with reflinks */
 };
 
 char *volume_capture_dir(const struct runtime *rt)
@@ -40,7 +43,10 @@ static bool can_reflink(const char *from, const char *to)
 /* The probe's file is an event for programs that watch @from, so it is made only if it can help. */
 bool volume_capture_can_reflink(const char *from, const char *to)
 {
-    return can_reflink(to, to) && can_reflink(from, to);
+    struct statfs fs;
+    return statfs(to, &fs) == 0 &&
+           (fs.f_type == XFS_SUPER_MAGIC || fs.f_type == BTRFS_SUPER_MAGIC) &&
+           can_reflink(to, to) && can_reflink(from, to);
 }
 
 int64_t volume_capture_measure(const char *path)
@@ -62,9 +68,16 @@ int64_t volume_capture_room(const char *dir, int64_t reserve_bytes)
     return (int64_t)(fs.f_bavail * fs.f_frsize) - MIN(share, SERVICES_MAX_BYTES) - reserve_bytes;
 }
 
+/* What the copies with reflinks may still take. */
+struct allowance {
+    int64_t unshared_blocks; /* counted here, because btrfs reports late what is written */
+    int64_t deadline_ms;     /* the boot time at which the pause must end; 0 before the pause */
+};
+
 /* The directories of one capture, open. */
 struct copy {
     const struct volume_capture *capture;
+    struct allowance *allowance; /* NULL for a plain copy */
     int from, to;
     struct tree_ahead ahead;
     struct tree_guard guard;
@@ -80,10 +93,16 @@ int volume_capture_check(const struct volume_capture *capture, bool writes, stru
     return 0;
 }
 
-/* Even a reflink takes space for what another file system has mounted inside the volume. */
-static int check_progress(const void *capture, bool writes, struct err *err)
+static int check_progress(const void *arg, bool writes, struct err *err)
 {
-    return volume_capture_check(capture, writes, err);
+    const struct copy *copy = arg;
+    struct allowance *left = copy->allowance;
+    if (left && writes && left->unshared_blocks-- <= 0)
+        return err_set(err, ERR_UNSUPPORTED, "some of its files cannot be reflinked");
+    if (left && left->deadline_ms != 0 && clock_boot_ms() > left->deadline_ms)
+        return err_set(err, ERR_TIMEOUT, "it takes more than %d s",
+                       VOLUME_CAPTURE_PAUSE_MAX_MS / 1000);
+    return volume_capture_check(copy->capture, writes, err);
 }
 
 static int copy_open(const struct volume_capture *capture, struct copy *ret, struct err *err)
@@ -92,7 +111,7 @@ static int copy_open(const struct volume_capture *capture, struct copy *ret, str
     *ret = (struct copy){.capture = capture,
                          .from = open(capture->from, flags),
                          .to = -1,
-                         .guard = {.ask = check_progress, .arg = capture}};
+                         .guard = {.ask = check_progress, .arg = ret}};
     if (ret->from < 0)
         return err_errno(err, errno, "open %s", capture->from);
     if (mkdir(capture->to, 0700) == 0)
@@ -132,6 +151,7 @@ int volume_capture_copy(const struct volume_capture *capture, struct err *err)
 struct copies {
     struct copy *list;
     size_t n;
+    struct allowance allowance;
 };
 
 static bool is_in(const char *path, const char *dir)
@@ -182,7 +202,8 @@ int volume_capture_while_frozen(struct runtime *rt, const struct volume_capture 
 
 static int copy_rest(void *arg, struct err *err)
 {
-    const struct copies *copies = arg;
+    struct copies *copies = arg;
+    copies->allowance.deadline_ms = clock_boot_ms() + VOLUME_CAPTURE_PAUSE_MAX_MS;
     for (struct copy *c = copies->list; c && c < copies->list + copies->n; c++)
         if (copy_finish(c, &c->ahead, err) < 0)
             return err_wrap(err, "snapshot of volume %.100s", c->capture->volume);
@@ -192,13 +213,19 @@ static int copy_rest(void *arg, struct err *err)
 int volume_capture_frozen(struct runtime *rt, const struct volume_capture *captures, size_t n,
                           int64_t *ret_frozen_ms, struct err *err)
 {
-    struct copies copies = {.list = mem_alloc(n, sizeof(*copies.list))};
+    struct copies copies = {.list = mem_alloc(n, sizeof(*copies.list)),
+                            .allowance.unshared_blocks = UNSHARED_BLOCKS_MAX};
     int rv = 0;
     for (; copies.n < n && rv == 0; copies.n++) {
         struct copy *copy = &copies.list[copies.n];
         rv = copy_open(&captures[copies.n], copy, err);
+        copy->allowance = &copies.allowance;
         if (rv == 0)
             tree_copy_ahead(copy->from, copy->to, &copy->guard, &copy->ahead);
+        if (rv == 0 && copy->ahead.err.code != 0) {
+            *err = copy->ahead.err;
+            rv = err->code;
+        }
     }
     if (rv == 0)
         rv = volume_capture_while_frozen(rt, captures, n, copy_rest, &copies, ret_frozen_ms, err);

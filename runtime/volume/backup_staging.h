@@ -18,11 +18,16 @@ struct err;
 struct file_stamps;
 struct runtime;
 
+enum {
+    VOLUME_CAPTURE_PAUSE_MAX_MS = 20000,
+};
+
 /* Return the directory for the temporary copies, which may not exist yet. The caller frees it. Does
  * not block. */
 char *volume_capture_dir(const struct runtime *rt);
 
-/* True when files in the directory @from can be reflinked into the directory @to. */
+/* True when files in the directory @from can be reflinked into the directory @to, on XFS or btrfs.
+ * Other file systems that have reflinks make them too slowly for a pause. */
 bool volume_capture_can_reflink(const char *from, const char *to);
 
 /* Return how many bytes a copy of the directory @path needs, or INT64_MAX if that is not known. */
@@ -59,7 +64,8 @@ int volume_capture_copy(const struct volume_capture *capture, struct err *err);
 
 /* Copy the volumes of @captures with reflinks, so that all copies show the same moment. Most files
  * are copied while the containers run. For the rest, the containers that can write to the volumes
- * are frozen. *@ret_frozen_ms is how long they were frozen. */
+ * are frozen. *@ret_frozen_ms is how long they were frozen. Fails if that would be longer than
+ * VOLUME_CAPTURE_PAUSE_MAX_MS, or if much of the data cannot be reflinked. */
 int volume_capture_frozen(struct runtime *rt, const struct volume_capture *captures, size_t n,
                           int64_t *ret_frozen_ms, struct err *err);
 

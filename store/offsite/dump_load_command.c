@@ -267,14 +267,24 @@ static size_t read_environment(const struct words *words, struct dump_call *call
 /* The first start has created databases, and may have filled them. %s is a condition. */
 #define POSTGRES_DROP                                                                              \
     "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE %s;\n"                           \
-    "SELECT format('DROP DATABASE %%I', datname) FROM pg_database WHERE %s \\gexec\n"
+    "SELECT CASE WHEN datistemplate THEN format('ALTER DATABASE %%I IS_TEMPLATE false', datname) " \
+    "END, "                                                                                        \
+    "format('DROP DATABASE %%I', datname) FROM pg_database WHERE %s \\gexec\n"
+
+/* A dump empties the search path, but extensions such as earthdistance need it to build an index.
+ * The rows of tables stay as they are. */
+#define POSTGRES_SEARCH                                                                            \
+    "LC_ALL=C sed -e '/^COPY .* FROM stdin;$/,/^\\\\\\.$/b' "                                      \
+    "-e \"s/^\\(SELECT pg_catalog.set_config('search_path', '\\)', false);\\$/\\1pg_catalog, "     \
+    "public', false);/\""
 
 /* It has also created roles. These lines come before the first \connect of pg_dumpall. */
 #define POSTGRES_TOLERATE                                                                          \
-    "LC_ALL=C sed -e '1,/^\\\\connect/{' -e '/^DROP ROLE /d' "                                     \
-    "-e '/^DROP DATABASE IF EXISTS /!s/^DROP DATABASE /&IF EXISTS /' "                             \
-    "-e 's/^CREATE ROLE .*;$/DO $role$BEGIN & EXCEPTION WHEN duplicate_object THEN END$role$;/' "  \
-    "-e '}'"
+    POSTGRES_SEARCH " -e '1,/^\\\\connect/{' -e '/^DROP ROLE /d' "                                 \
+                    "-e '/^DROP DATABASE IF EXISTS /!s/^DROP DATABASE /&IF EXISTS /' "             \
+                    "-e 's/^CREATE ROLE .*;$/DO $role$BEGIN & EXCEPTION WHEN duplicate_object "    \
+                    "THEN END$role$;/' "                                                           \
+                    "-e '}'"
 
 /* The first start of MariaDB's image draws a password for its health check, without quotes or
  * backslashes. The dump has the previous one. */
@@ -291,6 +301,7 @@ static char *client_of(const struct dump_call *call, const char *name)
 
 static bool load_pg_dumpall(const struct dump_call *call, struct buf *load, struct buf *ready)
 {
+    static const char template1[] = "datname = 'template1'";
     static const char others[] = "datname NOT IN ('template0', 'template1')";
     cleanup_free char *psql = client_of(call, "psql -X -q -v ON_ERROR_STOP=1");
     if (call->values[DATABASE] || call->values[FORMAT] || call->values[CREATES])
@@ -300,8 +311,11 @@ static bool load_pg_dumpall(const struct dump_call *call, struct buf *load, stru
                others);
     /* If sed fails, so does psql. */
     buf_printf(load,
-               "CREATE DATABASE postgres;\nEND\n{ %s || echo 'SELECT 1/0;'; } | %s -d postgres",
-               POSTGRES_TOLERATE, psql);
+               "CREATE DATABASE postgres TEMPLATE template0;\n\\connect postgres\n" POSTGRES_DROP
+               "CREATE DATABASE template1 TEMPLATE template0 IS_TEMPLATE true;\n"
+               "REVOKE TEMPORARY ON DATABASE template1 FROM PUBLIC;\n"
+               "END\n{ %s || echo 'SELECT 1/0;'; } | %s -d postgres",
+               template1, template1, POSTGRES_TOLERATE, psql);
     return true;
 }
 
@@ -324,7 +338,10 @@ static bool load_pg_dump(const struct dump_call *call, struct buf *load, struct 
         buf_printf(load, "name=${PGDATABASE:-$(%s -d template1 -Atc 'SELECT session_user')}\n",
                    psql);
     buf_printf(load, "%s -d template1 -v name=\"$name\" <<'END' || exit\n" POSTGRES_DROP "%sEND\n",
-               psql, named, named, creates ? "" : "CREATE DATABASE :\"name\";\n");
+               psql, named, named,
+               creates ? "" : "CREATE DATABASE :\"name\" TEMPLATE template0;\n");
+    if (plain)
+        buf_printf(load, "{ %s || echo 'SELECT 1/0;'; } | ", POSTGRES_SEARCH);
     buf_printf(load, "exec %s%s -d %s", plain ? psql : pg_restore,
                plain ? "" : str_or_empty(call->passed.data), creates ? "template1" : "\"$name\"");
     return true;

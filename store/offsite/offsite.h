@@ -33,6 +33,7 @@ enum {
     OFFSITE_DAMAGE_LEVEL = 11,   /* the feature level for struct offsite_damage */
     OFFSITE_APPEND_LEVEL = 11,   /* the feature level for REST servers and append-only targets */
     OFFSITE_DRILLS_LEVEL = 11,   /* the feature level for the drills of databases */
+    OFFSITE_MOMENT_LEVEL = 12,   /* from which every node backs up one moment on any file system */
     OFFSITE_MOUNTS_MAX = 64,     /* entries in offsite_run.mounts */
     OFFSITE_AFFECTED_MAX = 200,  /* entries in offsite_damage.backups */
     OFFSITE_RESTORES_MAX = 20000,
@@ -152,7 +153,7 @@ enum offsite_kind {
 /* How the files were kept consistent. */
 enum offsite_method {
     OFFSITE_NONE WORD(""),
-    OFFSITE_SNAPSHOT, /* a reflink copy was taken */
+    OFFSITE_SNAPSHOT, /* the files are of one moment */
     OFFSITE_DUMP,     /* the service's dump command was run */
     OFFSITE_STOP,     /* the tasks that write to the files were stopped */
     OFFSITE_LIVE,     /* the files were read while the tasks ran */
@@ -177,7 +178,7 @@ struct offsite_run {
     int64_t sqlite_files FIELD(.since = 11); /* the number of SQLite databases in the backup */
     /* How long the tasks that write to the item were frozen. */
     int64_t paused_ms FIELD(.since = 11);
-    /* The kind of database, if one changed while its files were read. */
+    /* OFFSITE_WAL_FILE, or in 0.11.0 the kind of a database that changed while it was read. */
     char *live_database FIELD(.since = 11);
     /* The mount points inside the item's directory, as relative paths. */
     char **mounts FIELD(.since = 11);
@@ -189,6 +190,8 @@ struct offsite_run {
     char *untested FIELD(.since = 11);
     /* A user has asked the node to end this run, which is still in progress. */
     bool canceled FIELD(.since = 11);
+    /* For a backup whose files are not of one moment: why not, as a phrase. */
+    char *inconsistency FIELD(.since = 12);
 } RECORD(offsite_run);
 
 /* A job. Its row is created when the job is first requested or run. */
@@ -246,7 +249,7 @@ struct change_offsite_begin {
 } RECORD(change_offsite_begin);
 
 /* A node reports that the run with the index @run.index has ended. If that is no longer the job's
- * current run, only @rejected is used. */
+ * current run, only the rejected snapshots are used. */
 struct change_offsite_end {
     char *target;
     struct offsite_job_key job;
@@ -264,6 +267,9 @@ struct change_offsite_end {
     /* This is only a progress report: the run continues, and only @ledger and @obsolete are used.
      * Fails with ERR_CONFLICT if the run is no longer the job's current run. */
     bool interim FIELD(.since = 11);
+    /* More snapshots like @rejected. A run that succeeds can have them too, such as its draft. */
+    char **also_rejected FIELD(.since = 12);
+    size_t also_rejected_n;
 } RECORD(change_offsite_end);
 
 /* Return the name of a job's row, "TARGET/KIND/ITEM", as a new string. */

@@ -3,65 +3,88 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
-#include "base/text/plural.h"
 
-static const char *const journals[] = {"-wal", "-shm", "-journal"};
+#include <limits.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
-static void add_overrides(struct saved_databases *saved, const struct sqlite_copy *copy)
+enum {
+    LIST_MAX_BYTES = SQLITE_LIST_MAX * PATH_MAX,
+};
+
+void saved_databases_recall(struct saved_databases *saved, const struct restic *r, const char *path,
+                            const struct offsite_run *good, int64_t since_ms)
 {
-    LIST_ADD(saved->overrides) =
-        (struct restic_override){str_printf("data/%s", copy->path), copy->fd};
-    for (size_t i = 0; i < ARRAY_SIZE(journals); i++)
-        LIST_ADD(saved->overrides) =
-            (struct restic_override){str_printf("data/%s%s", copy->path, journals[i]), -1};
+    struct database_history *history = &saved->history;
+    if (good->sqlite_files > 0) {
+        cleanup_free char *directory = str_copy(path);
+        const struct restic_snapshot snapshot = {.id = good->snapshot, .path = directory};
+        cleanup_free char *list = mem_alloc(LIST_MAX_BYTES + 1, 1);
+        cleanup_close int fd = memfd_create("sqlite", MFD_CLOEXEC);
+        if (fd < 0 || restic_dump(r, &snapshot, SQLITE_LIST_ENTRY, fd, &(struct err){0}) < 0)
+            return;
+        const ssize_t len = pread(fd, list, LIST_MAX_BYTES, 0);
+        for (const char *at = list; at < list + len && *at && history->paths_n < SQLITE_LIST_MAX;
+             at += strlen(at) + 1)
+            LIST_ADD(history->paths) = str_copy(at + 1);
+    }
+    history->scanned_ms = since_ms;
 }
 
-static int write_list(struct saved_databases *saved, const char *dir, struct err *err)
+static void forget_copies(struct saved_databases *saved)
+{
+    for (size_t i = 0; i < saved->overrides_n; i++)
+        free(saved->overrides[i].entry);
+    free(steal(&saved->overrides));
+    saved->overrides_n = 0;
+    sqlite_copies_release(&saved->copies);
+}
+
+void saved_databases_find(struct saved_databases *saved, struct listing *listing,
+                          const atomic_bool *cancel)
+{
+    forget_copies(saved);
+    database_scan_release(&saved->scan);
+    database_scan_run(listing, &saved->history, cancel, &saved->scan);
+}
+
+void saved_databases_copy(struct saved_databases *saved, const struct runtime *rt,
+                          struct moment *moment, const struct volume_capture *capture, bool in_view)
+{
+    static const char *const journals[] = {"-wal", "-shm", "-journal"};
+    sqlite_copies_make(rt, moment, capture, &saved->scan, !in_view, &saved->copies);
+    for (size_t i = 0; i < saved->copies.list_n; i++) {
+        const struct sqlite_copy *copy = &saved->copies.list[i];
+        if (in_view)
+            moment_substitute(moment, listing_find(moment_listing(moment), copy->path), copy->fd);
+        else
+            LIST_ADD(saved->overrides) =
+                (struct restic_override){str_printf("data/%s", copy->path), copy->fd};
+        for (size_t k = 0; k < ARRAY_SIZE(journals); k++)
+            LIST_ADD(saved->overrides) =
+                (struct restic_override){str_printf("data/%s%s", copy->path, journals[k]), -1};
+    }
+}
+
+int saved_databases_list(struct saved_databases *saved, const char *dir, struct err *err)
 {
     cleanup_buf struct buf list = BUF_INIT;
-    for (size_t i = 0; i < saved->scan.list_n && saved->listed < SQLITE_LIST_MAX; i++) {
-        const struct found_database *found = &saved->scan.list[i];
-        if (!str_equal(found->kind, DATABASE_SQLITE))
-            continue;
-        buf_putc(&list,
-                 sqlite_copies_have(&saved->copies, found) ? SQLITE_LIST_WHOLE : SQLITE_LIST_RAW);
-        buf_append(&list, found->path, strlen(found->path) + 1);
-        saved->listed++;
+    free(steal(&saved->list));
+    for (size_t i = 0; i < saved->scan.list_n; i++) {
+        const char *path = saved->scan.list[i].path;
+        bool is_whole = false;
+        for (size_t k = 0; k < saved->copies.list_n; k++)
+            is_whole |= saved->copies.list[k].path == path;
+        buf_putc(&list, is_whole ? SQLITE_LIST_WHOLE : SQLITE_LIST_RAW);
+        buf_append(&list, path, strlen(path) + 1);
     }
-    if (saved->listed == 0)
+    saved->list_bytes = (int64_t)list.len;
+    if (list.len == 0)
         return 0;
     saved->list = str_printf("%s/" SQLITE_LIST_ENTRY, dir);
-    saved->list_bytes = (int64_t)list.len;
     if (file_mkdirs(dir, 0700, err) < 0)
         return err->code;
     return file_write_fast(saved->list, list.data, list.len, 0600, err);
-}
-
-static void scan_volume(const struct saved_databases *saved, const struct volume_capture *capture,
-                        struct database_scan *ret)
-{
-    if (saved->only_n > 0)
-        database_scan_entry(capture->from, saved->only[0], ret);
-    else
-        database_scan_run(capture->from, capture->cancel, ret);
-}
-
-int saved_databases_prepare(struct runtime *rt, const struct volume_capture *capture,
-                            const struct item_source *source, bool is_live,
-                            struct saved_databases *ret, struct err *err)
-{
-    const char *entry = source->item->entry;
-    *ret = (struct saved_databases){.source = source};
-    if (*entry)
-        LIST_ADD(ret->only) = str_copy(entry);
-    for (size_t i = 0; *entry && i < ARRAY_SIZE(journals); i++)
-        LIST_ADD(ret->only) = str_printf("%s%s", entry, journals[i]);
-    scan_volume(ret, capture, &ret->scan);
-    if (is_live)
-        sqlite_copies_make(rt, capture, &ret->scan, &ret->copies);
-    for (size_t i = 0; i < ret->copies.list_n; i++)
-        add_overrides(ret, &ret->copies.list[i]);
-    return write_list(ret, capture->to, err);
 }
 
 static bool is_split(const struct item_source *source, const char *path)
@@ -72,71 +95,20 @@ static bool is_split(const struct item_source *source, const char *path)
     return found;
 }
 
-bool saved_databases_lack_wal(const struct saved_databases *saved)
+bool saved_databases_lack_wal(const struct saved_databases *saved, const struct item_source *source)
 {
     for (size_t i = 0; i < saved->scan.list_n; i++)
-        if (saved->scan.list[i].is_wal && is_split(saved->source, saved->scan.list[i].path))
+        if (saved->scan.list[i].is_wal && is_split(source, saved->scan.list[i].path))
             return true;
     return false;
 }
 
-static const struct found_database *find_changed(const struct saved_databases *saved,
-                                                 const struct database_scan *now)
-{
-    for (size_t i = 0; i < now->list_n; i++) {
-        const struct found_database *found = &now->list[i];
-        const struct found_database *before = database_scan_find(&saved->scan, found);
-        if (before && before->changed_ns != found->changed_ns &&
-            !sqlite_copies_have(&saved->copies, found))
-            return found;
-    }
-    return NULL;
-}
-
-void saved_databases_report(const struct saved_databases *saved,
-                            const struct volume_capture *capture, bool warns,
-                            struct offsite_run *run)
-{
-    const struct sqlite_copies *copies = &saved->copies;
-    cleanup_database_scan struct database_scan now = {0};
-    cleanup_buf struct buf note = BUF_INIT;
-    run->files -= saved->list != NULL;
-    run->bytes -= saved->list_bytes;
-    run->sqlite_files = saved->listed;
-    run->paused_ms += copies->paused_ms;
-    if (saved_databases_lack_wal(saved))
-        return;
-    if (warns && saved->scan.list_n > 0)
-        scan_volume(saved, capture, &now);
-    const struct found_database *changed = find_changed(saved, &now);
-    if (!changed && copies->list_n == 0)
-        return;
-    if (run->note)
-        buf_printf(&note, "%s; ", run->note);
-    if (changed) {
-        run->live_database = str_copy(changed->kind);
-        buf_printf(&note, "the database at ./%.200s changed while it was read", changed->path);
-        if (copies->obstacle && str_equal(changed->kind, DATABASE_SQLITE))
-            buf_printf(&note, ", and has no consistent copy: %s", copies->obstacle);
-    } else {
-        buf_printf(&note, "%zu SQLite database%s saved consistently", copies->list_n,
-                   plural((int64_t)copies->list_n));
-        if (copies->paused_ms > 0)
-            buf_printf(&note, ", with a pause of %" PRId64 " ms", copies->paused_ms);
-    }
-    free(run->note);
-    run->note = buf_take(&note);
-}
-
 void saved_databases_release(struct saved_databases *saved)
 {
-    for (size_t i = 0; i < saved->overrides_n; i++)
-        free(saved->overrides[i].entry);
-    free(saved->overrides);
-    for (size_t i = 0; i < saved->only_n; i++)
-        free(saved->only[i]);
-    free(saved->only);
+    forget_copies(saved);
+    for (size_t i = 0; i < saved->history.paths_n; i++)
+        free(saved->history.paths[i]);
+    free(saved->history.paths);
     free(saved->list);
     database_scan_release(&saved->scan);
-    sqlite_copies_release(&saved->copies);
 }

@@ -128,6 +128,30 @@ static char *order_tag(struct claim_job *job, int64_t time_ms)
     return str_printf("order=%" PRId64, job->end.run.order_ms);
 }
 
+static void add_rejected(struct claim_job *job, char *id)
+{
+    if (job->end.rejected)
+        LIST_ADD(job->end.also_rejected) = id;
+    else
+        job->end.rejected = id;
+}
+
+void claim_reject(struct claim_job *job)
+{
+    struct offsite_run *run = &job->end.run;
+    if (!run->snapshot)
+        return;
+    add_rejected(job, steal(&run->snapshot));
+    run->files = run->bytes = 0;
+    job->has_saved = true;
+}
+
+bool claim_reads_all(const struct claim_job *job)
+{
+    const struct offsite_target *target = &job->claim->target;
+    return !job->has_saved && (target->damaged || job->row.good.index < target->repaired_index);
+}
+
 int claim_save(struct claim_job *job, const struct restic_backup *backup, struct err *err)
 {
     struct claim *claim = job->claim;
@@ -146,19 +170,17 @@ int claim_save(struct claim_job *job, const struct restic_backup *backup, struct
     ARRAY_ADD(tags, n) = NULL;
     full.tags = tags;
     full.cluster = claim->repository->cluster;
-    /* The parent snapshot may be what is damaged. */
-    full.force |= claim->target.damaged || job->row.good.index < claim->target.repaired_index;
+    full.force |= claim_reads_all(job);
     claim->repository->done_bytes = claim->repository->total_bytes = 0;
     claim->current = job;
     int rv = restic_backup(&claim->repository->restic, &full, &saved, err);
     claim->current = NULL;
-    char **id = rv < 0 ? &job->end.rejected : &run->snapshot;
-    if (*saved.id) {
-        free(*id);
-        *id = str_copy(saved.id);
-    }
+    if (rv < 0 && *saved.id)
+        add_rejected(job, str_copy(saved.id));
     if (rv < 0)
         return rv;
+    free(run->snapshot);
+    run->snapshot = str_copy(saved.id);
     short_ids_add(&job->end.ledger.added.own, saved.id);
     if (claim->target.damaged && !run->note)
         run->note = str_copy("the target is damaged, so this backup may not restore");

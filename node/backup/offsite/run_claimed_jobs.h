@@ -57,7 +57,7 @@ struct claim_job {
     bool ended;
     /* Private. */
     struct claim *claim;
-    bool proposing, reported;
+    bool proposing, reported, has_saved;
 };
 
 enum claim_phase {
@@ -141,5 +141,13 @@ int64_t claim_now_ms(const struct claim *claim);
  * its size in the job's report. On failure, report any snapshot that was created as rejected, so
  * that restores ignore it. Call this from a claim_work_cb. */
 int claim_save(struct claim_job *job, const struct restic_backup *backup, struct err *err);
+
+/* Take back the snapshot that claim_save() has recorded for @job, if any, so that restores ignore
+ * it and the next prune removes it. Until then it can be the parent of another one. */
+void claim_reject(struct claim_job *job);
+
+/* Return true if the next claim_save() for @job reads every file, because the parent snapshot may
+ * be damaged. */
+bool claim_reads_all(const struct claim_job *job);
 
 #endif

@@ -3,8 +3,8 @@
  * The claim (run_claimed_jobs.h) that backs up one changed file, or volumes that the same services
  * write to.
  *
- *     inspect() ──► DUMPS ──► HOLD ──► UPLOADS
- *                   dump()    hold()   upload()
+ *     inspect() ──► DRAFTS ──► DUMPS ──► HOLD ──► UPLOADS
+ *                   draft()    dump()    hold()   upload()
  *
  * Writers are stopped from HOLD until the copies are made, or until the volumes that have no copy
  * are uploaded. A volume that fails is reported at once, and the others go on.
@@ -30,6 +30,7 @@ enum {
 };
 
 enum stage {
+    STAGE_DRAFTS,
     STAGE_DUMPS,
     STAGE_HOLD,
     STAGE_UPLOADS,
@@ -53,6 +54,12 @@ static int do_inspect(struct claim *claim, struct err *err)
     struct saving *s = claim->data;
     capture_wake(claim, s->sleepers, s->sleepers_n);
     return capture_inspect(claim, s->captures, claim->jobs_n, err);
+}
+
+static int do_draft(struct claim *claim, struct err *err)
+{
+    struct saving *s = claim->data;
+    return capture_draft(claim, s->current, err);
 }
 
 static int do_dump(struct claim *claim, struct err *err)
@@ -83,13 +90,11 @@ static void end(const struct saving *s, struct capture *c, const struct err *err
     c->err = *err;
     /* A failed run has a method only if it has stopped a service, which delays its retry. */
     if (err->code == 0 || (c->needs_hold && s->held_ms != 0))
-        report->run.method = c->method;
+        report->run.method = c->is_live ? OFFSITE_LIVE : c->method;
     if (err->code == 0 && c->method == OFFSITE_NONE)
         report->run.note = str_copy("it has no data yet");
-    if (err->code != 0 && report->run.snapshot) {
-        free(report->rejected);
-        report->rejected = steal(&report->run.snapshot);
-    }
+    if (err->code != 0)
+        claim_reject(c->job);
     claim_end(c->job, err);
 }
 
@@ -175,6 +180,20 @@ static void inspect(struct claim *claim)
         end_all(claim, &err);
     else
         claim_run(claim, do_inspect);
+}
+
+/* True when no draft is left. */
+static bool draft(struct claim *claim, struct saving *s)
+{
+    for (struct capture *c = s->captures; c < s->captures + claim->jobs_n; c++) {
+        if (c->job->ended || !c->needs_draft)
+            continue;
+        c->job->step = "uploading";
+        s->current = c;
+        claim_run(claim, do_draft);
+        return false;
+    }
+    return true;
 }
 
 /* The text of a dump can be larger than the data. */
@@ -265,7 +284,7 @@ static void hold(struct claim *claim, struct saving *s)
     claim->service_wait_ms = 0;
     s->stage = STAGE_UPLOADS;
     for (struct capture *c = s->captures; c < s->captures + claim->jobs_n; c++) {
-        if (c->job->ended || (c->method != OFFSITE_SNAPSHOT && !c->needs_hold))
+        if (c->job->ended || (!c->moment && !c->uses_reflinks && !c->needs_hold))
             continue;
         c->job->step = "copying";
         copies = true;
@@ -302,6 +321,8 @@ static void step(struct claim *claim, const struct err *result)
         return;
     }
     take_result(claim, s, result);
+    if (s->stage == STAGE_DRAFTS && draft(claim, s))
+        s->stage = STAGE_DUMPS;
     if (s->stage == STAGE_DUMPS && dump(claim, s)) {
         s->stage = STAGE_HOLD;
         take_hold(claim, s);

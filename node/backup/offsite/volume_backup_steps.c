@@ -3,23 +3,27 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
+#include "base/log.h"
 #include "base/reason.h"
+#include "base/time/clock.h"
 #include "node/backup/offsite/database_dump.h"
-#include "node/backup/offsite/find_and_copy_databases.h"
 #include "node/backup/offsite/inner_mounts.h"
 #include "node/common/daemon.h"
 #include "node/task/secret_mask.h"
 #include "runtime/container/lifecycle/idle_sleep.h"
+#include "runtime/moment/view.h"
 #include "runtime/volume/backup_staging.h"
 #include "store/replication/replication.h"
 #include "store/storage/file_volume.h"
 
 #include <poll.h>
+#include <sys/param.h>
 
 enum {
     WAKE_MS = 3000, /* that a sleeper gets to write what its timers have put off */
     WAKE_STEP_MS = 250,
     NOTED_FREEZE_MS = 1000,
+    CLOCK_ERROR_MS = 2000, /* between the cluster's clock and the times of files */
 };
 
 static char *path_for(const struct claim *claim, const struct capture *c, const char *what)
@@ -29,18 +33,20 @@ static char *path_for(const struct claim *claim, const struct capture *c, const 
 
 /* A replicated volume has a file system of its own, and any call on it may hang. A copy of a
  * user's single file would take its whole directory. */
-static bool can_snapshot(const struct claim *claim, const struct item_source *source)
+static bool can_reflink(const struct claim *claim, const struct capture *c)
 {
-    return !source->is_new && replication_uses_directory(&source->volume) &&
+    const struct item_source *source = &c->source;
+    return c->job->item.kind == OFFSITE_VOLUME && !source->is_new &&
+           c->job->end.run.mounts_n == 0 && replication_uses_directory(&source->volume) &&
            !file_volume_is_in_place(&source->volume) &&
            volume_capture_can_reflink(source->path, claim->dir);
 }
 
-static void choose_method(const struct claim *claim, struct capture *c, int64_t *room_bytes)
+static void choose_method(struct capture *c, int64_t *room_bytes)
 {
     const struct offsite_item *item = &c->job->item;
     bool has_dump = *str_or_empty(item->dump_service);
-    if (item->kind == OFFSITE_VOLUME && can_snapshot(claim, &c->source)) {
+    if (c->uses_reflinks) {
         c->method = OFFSITE_SNAPSHOT;
     } else if (has_dump && !c->is_idle && c->source.path) {
         c->method = OFFSITE_DUMP;
@@ -55,7 +61,7 @@ static void choose_method(const struct claim *claim, struct capture *c, int64_t 
         c->bytes = bytes == INT64_MAX ? 0 : bytes;
         *room_bytes -= c->in_place ? 0 : bytes;
     } else {
-        c->method = has_dump ? OFFSITE_STOP : OFFSITE_LIVE;
+        c->method = has_dump ? OFFSITE_STOP : OFFSITE_SNAPSHOT;
     }
 }
 
@@ -98,6 +104,114 @@ static int verify_source(const struct capture *c, struct err *err)
     return inner_mounts_check(c->job->item.item, &c->job->end.run, &now, err);
 }
 
+/* --- moments ---------------------------------------------------------------------------------- */
+
+/* The time of this node's clock before which the last backup has all changes, or 0. */
+static int64_t last_backup_ms(const struct claim *claim, const struct capture *c)
+{
+    const struct offsite_run *good = &c->job->row.good;
+    const int64_t age_ms = claim_now_ms(claim) - good->started_ms;
+    if (good->node_id != claim->daemon->id || good->index <= c->source.volume.created_index ||
+        !*str_or_empty(good->snapshot) || age_ms < 0 || claim_reads_all(c->job))
+        return 0;
+    return clock_wall_ms() - age_ms - CLOCK_ERROR_MS;
+}
+
+static struct volume_capture files_of(const struct claim *claim, const struct capture *c,
+                                      const char *to)
+{
+    return (struct volume_capture){.volume = c->job->item.storage,
+                                   .from = c->source.path,
+                                   .to = to,
+                                   .reserve_bytes = claim->reserve_bytes,
+                                   .cancel = &claim->repository->cancel};
+}
+
+static char *find_obstacle(void *arg)
+{
+    const struct capture *c = arg;
+    return sqlite_copies_find_obstacle(c->source.path, &c->databases.scan);
+}
+
+static void survey(struct capture *c)
+{
+    struct err err;
+    if (moment_survey(c->moment, &err) == 0)
+        return;
+    moment_free(steal(&c->moment));
+    c->has_view = false;
+    free(c->obstacle);
+    c->obstacle = str_copy(err.msg);
+}
+
+/* Without a view, and beside a dump, only SQLite databases are captured. */
+static bool captures_all(const struct capture *c)
+{
+    return c->has_view && c->method == OFFSITE_SNAPSHOT;
+}
+
+static void begin_moment(const struct claim *claim, struct capture *c)
+{
+    struct err err;
+    c->has_view = view_check(&err) == 0;
+    if (!c->has_view)
+        c->obstacle = str_printf("this node cannot use FUSE: %s", err.msg);
+    c->shadows = path_for(claim, c, "shadows");
+    c->moment = moment_new(&(struct moment_request){
+        .capture = files_of(claim, c, c->shadows),
+        .only = c->only,
+        .only_n = c->only_n,
+        .since_ms = captures_all(c) ? last_backup_ms(claim, c) : MOMENT_ONLY_KEPT,
+        .find_obstacle = find_obstacle,
+        .arg = c});
+    survey(c);
+}
+
+static void note_pause(struct capture *c, int64_t paused_ms)
+{
+    struct offsite_run *run = &c->job->end.run;
+    run->paused_ms = MAX(run->paused_ms, paused_ms);
+    if (run->paused_ms < NOTED_FREEZE_MS)
+        return;
+    free(run->note);
+    run->note = str_printf("its containers were frozen for %" PRId64 " s", run->paused_ms / 1000);
+}
+
+/* Unless @is_fresh is set, time has passed since the surveys. */
+static void take_moments(struct claim *claim, struct capture *captures, size_t n, bool is_fresh)
+{
+    cleanup_free struct moment **moments = mem_alloc(n, sizeof(struct moment *));
+    cleanup_free bool *is_taken = mem_alloc(n, sizeof(*is_taken));
+    size_t moments_n = 0;
+    for (struct capture *c = captures; c < captures + n; c++) {
+        if (c->err.code == 0 && c->moment && !is_fresh)
+            survey(c);
+        if (c->err.code != 0 || !c->moment)
+            continue;
+        saved_databases_find(&c->databases, moment_listing(c->moment), &claim->repository->cancel);
+        is_taken[c - captures] =
+            sqlite_copies_prepare(c->moment, &c->databases.scan) || captures_all(c);
+        if (is_taken[c - captures])
+            moments[moments_n++] = c->moment;
+    }
+    const int64_t paused_ms =
+        moments_n > 0 ? moment_take(claim->daemon->runtime, moments, moments_n) : 0;
+    for (struct capture *c = captures; c < captures + n; c++) {
+        cleanup_free char *dir = path_for(claim, c, "databases");
+        const struct volume_capture files = files_of(claim, c, dir);
+        if (!is_taken[c - captures])
+            continue;
+        note_pause(c, paused_ms);
+        if (!c->dump)
+            c->time_ms = claim_now_ms(claim) - moment_age_ms(c->moment);
+        if (file_remove_tree(dir, &c->err) == 0)
+            saved_databases_copy(&c->databases, claim->daemon->runtime, c->moment, &files,
+                                 c->has_view);
+    }
+}
+
+/* --- the steps -------------------------------------------------------------------------------- */
+
 void capture_wake(struct claim *claim, char *const *sleepers, size_t n)
 {
     for (int ms = 0; n > 0 && ms < WAKE_MS && !claim->repository->cancel; ms += WAKE_STEP_MS) {
@@ -107,19 +221,65 @@ void capture_wake(struct claim *claim, char *const *sleepers, size_t n)
     }
 }
 
-int capture_inspect(struct claim *claim, struct capture *captures, size_t n, struct err *err)
+static void name_single_file(struct capture *c)
+{
+    static const char *const suffixes[] = {"", "-wal", "-shm", "-journal"};
+    for (size_t i = c->only_n; *c->job->item.entry && i < ARRAY_SIZE(suffixes); i++)
+        LIST_ADD(c->only) = str_printf("%s%s", c->job->item.entry, suffixes[i]);
+}
+
+/* One pause must serve all volumes, so they use reflinks only if none needs a moment. */
+static void choose_methods(const struct claim *claim, struct capture *captures, size_t n)
 {
     int64_t room_bytes = volume_capture_room(claim->dir, claim->reserve_bytes);
-    bool disturbs = false;
+    bool needs_moment = false;
     for (struct capture *c = captures; c < captures + n; c++) {
+        const struct offsite_item *item = &c->job->item;
         if (c->err.code != 0 || open_source(claim, c, &c->err) < 0)
             continue;
-        choose_method(claim, c, &room_bytes);
-        /* The check takes a good part of a second, so a freeze or dump is risked once. */
+        name_single_file(c);
+        c->uses_reflinks = can_reflink(claim, c);
+        needs_moment |= !c->uses_reflinks && !c->source.is_new && !item->stop &&
+                        !*str_or_empty(item->dump_service);
+    }
+    for (struct capture *c = captures; c < captures + n; c++) {
+        const bool has_reflinks = c->uses_reflinks;
+        if (c->err.code != 0)
+            continue;
+        choose_method(c, &room_bytes);
+        c->uses_reflinks = has_reflinks && !needs_moment;
+    }
+}
+
+static void recall_databases(const struct claim *claim, struct capture *c)
+{
+    const struct offsite_job *row = &c->job->row;
+    cleanup_free char *path = offsite_path(c->job->item.kind, c->job->item.item);
+    if (!row->accept_loss)
+        saved_databases_recall(&c->databases, &claim->repository->restic, path, &row->good,
+                               last_backup_ms(claim, c));
+}
+
+int capture_inspect(struct claim *claim, struct capture *captures, size_t n, struct err *err)
+{
+    bool disturbs = false;
+    choose_methods(claim, captures, n);
+    /* The check takes a good part of a second, so a freeze or dump is risked once. */
+    for (struct capture *c = captures; c < captures + n; c++)
         disturbs |= c->needs_hold || (c->job->row.failures > 0 &&
                                       (c->method == OFFSITE_SNAPSHOT || c->method == OFFSITE_DUMP));
+    if (disturbs && check_target(claim, err) < 0)
+        return err->code;
+    for (struct capture *c = captures; c < captures + n; c++) {
+        if (c->err.code != 0 || c->method == OFFSITE_NONE)
+            continue;
+        recall_databases(claim, c);
+        if (c->uses_reflinks || c->needs_hold || c->source.is_new)
+            continue;
+        begin_moment(claim, c);
+        c->needs_draft = captures_all(c) && moment_needs_draft(c->moment);
     }
-    return disturbs ? check_target(claim, err) : 0;
+    return 0;
 }
 
 int capture_dump(struct claim *claim, struct capture *c, struct err *err)
@@ -147,56 +307,70 @@ int capture_dump(struct claim *claim, struct capture *c, struct err *err)
     return rv;
 }
 
-void capture_copy(struct claim *claim, struct capture *captures, size_t n)
+static void copy_stopped(struct claim *claim, struct capture *c)
 {
-    cleanup_free struct volume_capture *frozen = NULL;
-    size_t frozen_n = 0;
+    c->copy = path_for(claim, c, "data");
+    c->time_ms = claim_now_ms(claim);
+    struct volume_capture copy = files_of(claim, c, c->copy);
+    copy.ret_stamps = &c->originals;
+    if (volume_capture_copy(&copy, &c->err) == 0)
+        verify_source(c, &c->err);
+}
+
+/* If that fails, the volumes get moments instead. */
+static void copy_with_reflinks(struct claim *claim, struct capture *captures, size_t n)
+{
+    cleanup_free struct volume_capture *copies = mem_alloc(n, sizeof(*copies));
+    size_t copies_n = 0;
     int64_t frozen_ms = 0;
     struct err err = {0};
     for (struct capture *c = captures; c < captures + n; c++) {
-        bool copies = c->method == OFFSITE_SNAPSHOT || (c->needs_hold && !c->in_place);
-        if (c->err.code != 0 || !copies)
+        if (c->err.code != 0 || !c->uses_reflinks)
             continue;
         c->copy = path_for(claim, c, "data");
-        c->time_ms = claim_now_ms(claim);
-        const struct volume_capture copy = {.volume = c->job->item.storage,
-                                            .from = c->source.path,
-                                            .to = c->copy,
-                                            .ret_stamps = &c->originals,
-                                            .reserve_bytes = claim->reserve_bytes,
-                                            .cancel = &claim->repository->cancel};
-        if (c->method == OFFSITE_SNAPSHOT)
-            ARRAY_ADD(frozen, frozen_n) = copy;
-        else if (volume_capture_copy(&copy, &c->err) == 0)
-            verify_source(c, &c->err);
+        copies[copies_n] = files_of(claim, c, c->copy);
+        copies[copies_n++].ret_stamps = &c->originals;
     }
-    if (frozen_n > 0)
-        volume_capture_frozen(claim->daemon->runtime, frozen, frozen_n, &frozen_ms, &err);
+    if (copies_n == 0)
+        return;
+    const int rv =
+        volume_capture_frozen(claim->daemon->runtime, copies, copies_n, &frozen_ms, &err);
     for (struct capture *c = captures; c < captures + n; c++) {
-        if (c->err.code != 0 || c->method != OFFSITE_SNAPSHOT)
+        if (c->err.code != 0 || !c->uses_reflinks)
             continue;
-        c->err = err;
+        note_pause(c, frozen_ms);
         c->time_ms = claim_now_ms(claim) - frozen_ms;
-        c->job->end.run.paused_ms = frozen_ms;
-        if (frozen_ms >= NOTED_FREEZE_MS)
-            c->job->end.run.note =
-                str_printf("its containers were frozen for %" PRId64 " s", frozen_ms / 1000);
-        if (err.code == 0)
+        if (rv == 0) {
             verify_source(c, &c->err);
+        } else if (rv == ERR_CANCELED) {
+            c->err = err;
+        } else if (file_remove_tree(c->copy, &c->err) == 0) {
+            log_info("backup", "volume %s is saved without reflinks: %s", c->job->item.item,
+                     err.msg);
+            free(steal(&c->copy));
+            begin_moment(claim, c);
+        }
     }
 }
 
-static bool is_read_live(const struct capture *c)
+void capture_copy(struct claim *claim, struct capture *captures, size_t n)
 {
-    return !c->copy && !c->needs_hold;
+    bool is_fresh = true;
+    for (struct capture *c = captures; c < captures + n; c++) {
+        is_fresh &= !c->draft_id && !c->dump && !c->needs_hold && !c->uses_reflinks;
+        if (c->err.code == 0 && c->needs_hold && !c->in_place)
+            copy_stopped(claim, c);
+    }
+    copy_with_reflinks(claim, captures, n);
+    take_moments(claim, captures, n, is_fresh);
 }
 
-static int save_snapshot(const struct capture *c, const struct saved_databases *databases,
-                         struct err *err)
+static int save_snapshot(const struct capture *c, enum offsite_method saved_as, struct err *err)
 {
+    const struct saved_databases *databases = &c->databases;
     const struct offsite_item *item = &c->job->item;
     cleanup_free char *path = offsite_path(item->kind, item->item);
-    cleanup_free char *method = str_printf("method=%s", offsite_method_names[c->method]);
+    cleanup_free char *method = str_printf("method=%s", offsite_method_names[saved_as]);
     cleanup_free char *stack = str_printf("stack=%s", str_or_empty(item->stack));
     cleanup_free char *bytes = str_printf("bytes=%" PRId64, c->bytes);
     cleanup_free char *dump = str_printf("dump=%s", str_or_empty(item->dump_service));
@@ -218,11 +392,13 @@ static int save_snapshot(const struct capture *c, const struct saved_databases *
                                    .sources_n = 1,
                                    .overrides = databases->overrides,
                                    .overrides_n = databases->overrides_n,
-                                   .only = databases->only,
-                                   .only_n = databases->only_n,
+                                   .moment = c->has_view ? c->moment : NULL,
+                                   .draft_id = c->draft_id,
+                                   .only = c->only,
+                                   .only_n = c->only_n,
                                    .time_ms = c->time_ms,
                                    .originals = c->copy ? &c->originals : NULL,
-                                   .is_live = is_read_live(c)};
+                                   .is_live = !c->copy && !c->needs_hold};
     if (c->dump)
         sources[backup.sources_n++] = (struct restic_source){"dump", c->dump};
     if (databases->list)
@@ -230,27 +406,76 @@ static int save_snapshot(const struct capture *c, const struct saved_databases *
     return claim_save(c->job, &backup, err);
 }
 
+int capture_draft(struct claim *claim, struct capture *c, struct err *err)
+{
+    c->time_ms = claim_now_ms(claim);
+    moment_begin_draft(c->moment);
+    if (save_snapshot(c, OFFSITE_LIVE, err) < 0)
+        return err->code;
+    moment_end_draft(c->moment);
+    c->draft_id = str_copy(c->job->end.run.snapshot);
+    c->needs_draft = false;
+    claim_reject(c->job);
+    return 0;
+}
+
+/* Only a moment has listed the files so far. */
+static void find_databases_at_rest(const struct claim *claim, struct capture *c)
+{
+    const struct listing_request request = {
+        .path = c->copy ? c->copy : c->source.path, .only = c->only, .only_n = c->only_n};
+    struct listing *listing = NULL;
+    if ((c->copy || c->needs_hold) && listing_read(&request, &listing, &(struct err){0}) == 0)
+        saved_databases_find(&c->databases, listing, &claim->repository->cancel);
+    listing_free(listing);
+}
+
+/* Returns true if the snapshot must not be labeled as being of one moment. */
+static bool is_live(const struct capture *c)
+{
+    return c->method == OFFSITE_SNAPSHOT && !c->copy && (!c->has_view || moment_flaw(c->moment));
+}
+
+/* The label is given before the files are read, so a flaw that shows then takes another snapshot.
+ * That one uploads nothing new. */
+static int save_files(struct capture *c, struct err *err)
+{
+    struct offsite_run *run = &c->job->end.run;
+    if (!is_live(c) && save_snapshot(c, c->method, err) < 0)
+        return err->code;
+    if (!is_live(c))
+        return 0;
+    claim_reject(c->job);
+    if (save_snapshot(c, OFFSITE_LIVE, err) < 0)
+        return err->code;
+    if (c->has_view)
+        run->inconsistency = str_copy(moment_flaw(c->moment));
+    else if (!c->moment || moment_has_changed(c->moment))
+        run->inconsistency = str_copy(c->obstacle);
+    return 0;
+}
+
 int capture_upload(struct claim *claim, struct capture *c, struct err *err)
 {
     cleanup_free char *dir = path_for(claim, c, "databases");
-    cleanup_saved_databases struct saved_databases databases = {0};
-    const struct volume_capture files = {.volume = c->job->item.storage,
-                                         .from = c->copy ? c->copy : c->source.path,
-                                         .to = dir,
-                                         .reserve_bytes = claim->reserve_bytes,
-                                         .cancel = &claim->repository->cancel};
+    struct offsite_run *run = &c->job->end.run;
     c->time_ms = c->time_ms ? c->time_ms : claim_now_ms(claim);
-    if (file_remove_tree(dir, err) < 0 || /* of a try that met a stale lock */
-        saved_databases_prepare(claim->daemon->runtime, &files, &c->source, is_read_live(c),
-                                &databases, err) < 0 ||
-        save_snapshot(c, &databases, err) < 0 || (!c->copy && verify_source(c, err) < 0))
+    find_databases_at_rest(claim, c);
+    if (saved_databases_list(&c->databases, dir, err) < 0 || save_files(c, err) < 0 ||
+        (!c->copy && verify_source(c, err) < 0))
         return err->code;
+    c->is_live = is_live(c);
+    moment_free(steal(&c->moment));
     /* The directory around a single file is not walked, since it may be a whole home directory. */
     if (*str_or_empty(c->source.volume.folder) && !file_volume_is_in_place(&c->source.volume))
         storage_identity_note_backup(claim->daemon->runtime, c->source.use.key, c->time_ms);
-    if (!c->dump && saved_databases_lack_wal(&databases))
-        c->job->end.run.live_database = str_copy(OFFSITE_WAL_FILE);
-    saved_databases_report(&databases, &files, c->method == OFFSITE_LIVE, &c->job->end.run);
+    if (!c->dump && saved_databases_lack_wal(&c->databases, &c->source))
+        run->live_database = str_copy(OFFSITE_WAL_FILE);
+    run->files -= c->databases.list != NULL;
+    run->bytes -= c->databases.list_bytes;
+    run->sqlite_files = (int64_t)c->databases.scan.list_n;
+    if (c->shadows && file_remove_tree(c->shadows, err) < 0)
+        return err->code;
     return file_remove_tree(dir, err);
 }
 
@@ -262,4 +487,12 @@ void capture_release(struct capture *capture)
     free(capture->copy);
     free(capture->originals.files);
     free(capture->dump);
+    moment_free(capture->moment);
+    saved_databases_release(&capture->databases);
+    for (size_t i = 0; i < capture->only_n; i++)
+        free(capture->only[i]);
+    free(capture->only);
+    free(capture->shadows);
+    free(capture->draft_id);
+    free(capture->obstacle);
 }

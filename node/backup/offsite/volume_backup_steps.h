@@ -3,20 +3,20 @@
  * volume_backup_steps - the blocking steps of a backup of volumes. save_volumes.c says when each
  * runs.
  *
- * Each volume is backed up by the first of these methods that applies: take a reflink snapshot, run
- * the service's dump command, stop the services that write to the volume, or read the files while
- * they are in use. With the last method, SQLite databases are replaced by consistent copies
- * (find_and_copy_databases.h).
+ * Each volume is backed up by the first of these methods that applies: copy it with reflinks, run
+ * the service's dump command, stop the services that write to the volume, or take a moment of it
+ * (runtime/moment/moment.h). The files are read live only if that fails, or beside a dump.
  *
  * A "claim" (run_claimed_jobs.h) is a group of backup jobs that this node has taken on, and a
  * "capture" is the state of one of them. Call capture_wake() and capture_inspect() first.
- * capture_dump() and capture_copy() follow as the methods require, then capture_upload() and
- * capture_release().
+ * capture_draft(), capture_dump() and capture_copy() follow as the methods require, then
+ * capture_upload() and capture_release().
  */
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_VOLUME_BACKUP_STEPS_H
 #define WHERRY_NODE_BACKUP_OFFSITE_VOLUME_BACKUP_STEPS_H
 
 #include "node/backup/offsite/backup_source_directory.h"
+#include "node/backup/offsite/find_and_copy_databases.h"
 #include "node/backup/offsite/run_claimed_jobs.h"
 #include "runtime/common/file_stamps.h"
 
@@ -33,6 +33,8 @@ struct capture {
     /* Set by the worker threads. */
     struct err err; /* the code is not 0 if this capture has failed */
     enum offsite_method method;
+    bool uses_reflinks;
+    bool needs_draft;
     bool needs_hold; /* the services that write to the volume must be stopped */
     /* No local copy can be made, usually for lack of space, so those services stay stopped until
      * the upload ends. */
@@ -43,6 +45,17 @@ struct capture {
     /* The inode numbers and change times of the files that @copy was made from. */
     struct file_stamps originals;
     char *dump; /* the path of the dump file, or NULL */
+    /* If the volume is a single file, its name and those of its SQLite journals. */
+    char **only;
+    size_t only_n;
+    struct saved_databases databases;
+    /* For files that are read where they are, and may be in use. */
+    struct moment *moment; /* NULL if they could not even be listed */
+    char *shadows;         /* the moment's directory */
+    char *draft_id;
+    bool has_view;
+    bool is_live; /* the uploaded files are not of one moment, although the method is a snapshot */
+    char *obstacle; /* why there is no moment, or no view of it */
 };
 
 /* Wake the frozen containers @sleepers, and let them run for a few seconds. A program that saves on
@@ -54,11 +67,14 @@ void capture_wake(struct claim *claim, char *const *sleepers, size_t n);
  * field of its capture. */
 int capture_inspect(struct claim *claim, struct capture *captures, size_t n, struct err *err);
 
+/* Upload the live files of @capture, so that its moment needs only what changes afterwards. */
+int capture_draft(struct claim *claim, struct capture *capture, struct err *err);
+
 /* Run the dump of @capture in its container. */
 int capture_dump(struct claim *claim, struct capture *capture, struct err *err);
 
-/* Take the reflink snapshots, and copy the volumes whose services were stopped. A failure is stored
- * in the err field of its capture. */
+/* Copy the volumes whose services were stopped, and capture the others at one moment. A failure is
+ * stored in the err field of its capture. */
 void capture_copy(struct claim *claim, struct capture *captures, size_t n);
 
 /* Save @capture in the repository. */

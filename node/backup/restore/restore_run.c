@@ -171,8 +171,9 @@ void restore_run_apply_failure(struct offsite_restore *row, const struct err *er
                         row->failures >= (row->phase == RESTORE_LOADING ? LOAD_TRIES : TRIES));
     offsite_restore_set_error(row, err);
     if (row->phase == RESTORE_LOADING) {
-        cleanup_free char *text =
-            str_printf("%s; to get the live files instead, restore with --files-only", err->msg);
+        cleanup_free char *text = str_printf("%s; restore the files instead with --files-only, or "
+                                             "get the dump with 'wherry backup get --dump %s'",
+                                             err->msg, str_or_empty(row->source));
         set_text(&row->error, text);
     }
     if (row->phase == RESTORE_FETCHING || row->origin == ORIGIN_MOVE) {

@@ -83,4 +83,9 @@ void offsite_restore_set_snapshot(struct offsite_restore *row,
     for (int i = 0; offsite_method_names[i]; i++)
         if (str_equal(offsite_method_names[i], restic_snapshot_tag(snapshot, "method")))
             row->method = (enum offsite_method)i;
+    if (row->method == OFFSITE_LIVE && !*str_or_empty(row->note)) {
+        free(row->note);
+        row->note =
+            str_copy("this backup was read from live files, so it may not be of one moment");
+    }
 }

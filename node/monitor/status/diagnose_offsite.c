@@ -216,6 +216,18 @@ static void judge_live_database(const struct subject *s, const struct offsite_jo
     set_stack(s, job);
 }
 
+static void judge_inconsistency(const struct subject *s, const struct offsite_job_info *job)
+{
+    cleanup_free char *advice = str_printf(
+        "fix that and run 'wherry backup now %s', or set 'dump' or 'stop: true' in its service's "
+        "x-wherry.backup",
+        job->name);
+    diagnose_add(s->to, REASON_BACKUP_INCONSISTENT, FINDING_WARNING, "backup", job->name, advice,
+                 "its last backup is not of one moment, and may not restore: %s",
+                 job->inconsistency);
+    set_stack(s, job);
+}
+
 static void judge_database_drill(const struct subject *s, const struct offsite_job_info *job)
 {
     const char *volume = offsite_drill_volume(job->kind, job->name);
@@ -293,7 +305,10 @@ static void judge_target(struct subject *s)
     else if (s->rescue)
         judge_spare_rescue(s);
     for (size_t i = 0; i < s->jobs_n; i++)
-        if (s->jobs[i] && *str_or_empty(s->jobs[i]->live_database))
+        if (s->jobs[i] && s->jobs[i]->state != BACKUP_OFF &&
+            *str_or_empty(s->jobs[i]->inconsistency))
+            judge_inconsistency(s, s->jobs[i]);
+        else if (s->jobs[i] && *str_or_empty(s->jobs[i]->live_database))
             judge_live_database(s, s->jobs[i]);
     judge_target_failure(s);
     for (size_t i = 0; i < s->jobs_n; i++)

@@ -54,6 +54,7 @@ static void copy_runs(const struct offsite_job *job, struct offsite_job_info *in
     info->added_bytes = good->added_bytes;
     info->note = str_copy(good->note);
     info->paused_ms = good->paused_ms;
+    info->inconsistency = str_copy(good->inconsistency);
     info->untested = str_copy(good->untested);
     info->error = str_copy(job->failed.error);
     info->reason = str_copy(job->failed.reason);

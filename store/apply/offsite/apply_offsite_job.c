@@ -135,6 +135,13 @@ static void end_damage(struct apply *apply, struct offsite_target *target)
     target->damaged = false;
 }
 
+static void reject_snapshot(struct offsite_target *target, const char *id)
+{
+    if (*str_or_empty(id) && target->rejected_n < OFFSITE_REJECTED_MAX &&
+        !is_listed(target->rejected, target->rejected_n, id))
+        LIST_ADD(target->rejected) = str_copy(id);
+}
+
 static void update_target(struct apply *apply, struct offsite_target *target,
                           const struct change_offsite_end *change, bool is_current)
 {
@@ -148,9 +155,9 @@ static void update_target(struct apply *apply, struct offsite_target *target,
             target->rejected[kept++] = target->rejected[i];
     }
     target->rejected_n = kept;
-    if (*str_or_empty(change->rejected) && kept < OFFSITE_REJECTED_MAX &&
-        !is_listed(target->rejected, kept, change->rejected))
-        LIST_ADD(target->rejected) = str_copy(change->rejected);
+    reject_snapshot(target, change->rejected);
+    for (size_t i = 0; i < change->also_rejected_n; i++)
+        reject_snapshot(target, change->also_rejected[i]);
     /* A late report may name a snapshot that a prune has forgotten since. */
     if (is_current)
         offsite_ledger_apply(&target->ledger, &change->ledger);

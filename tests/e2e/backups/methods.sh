@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Off-site backups of volumes without reflinks: live, by a dump, and with the service stopped.
+# Off-site backups of volumes without reflinks: of one moment, by a dump, and with the service stopped.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/e2e/lib/offsite/jobs.sh
@@ -39,7 +39,7 @@ for path in app_files/note app_db/table app_cache/state; do wait_for 30 "$path" 
 task=$(task_field app.cache id)
 
 test_case "three volumes are backed up" w 1 backup now app_files app_db app_cache
-test_case "each snapshot says how it was made" equal "$(methods)" "app_cache=stop app_db=dump app_files=live"
+test_case "each snapshot says how it was made" equal "$(methods)" "app_cache=stop app_db=dump app_files=snapshot"
 test_case "the dump is in its snapshot" equal "$(saved app_db dump)" ROW
 test_case "a stopped service has finished writing" equal "$(saved app_cache data/state)" flushed
 

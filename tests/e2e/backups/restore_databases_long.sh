@@ -13,6 +13,11 @@ load apps/postgres 1
 load apps/mariadb 1
 load busybox 2
 
+# As the image of PostGIS does, the first start creates a template database, and changes template1.
+awkward=" CREATE DATABASE template_gis IS_TEMPLATE true; CREATE EXTENSION earthdistance CASCADE;"
+awkward+=" CREATE TABLE places AS SELECT 1.0::float AS a; CREATE INDEX ON places (ll_to_earth(a, a));"
+awkward+='\n\\connect template1\nCREATE TABLE inherited ();'
+
 deploy_shop() { # deploy_shop BACKUP-KEYS
     local file
     file=$(compose shop <<END
@@ -31,7 +36,7 @@ services:
     init: true
     deploy: {placement: {constraints: [node.hostname == n2]}}
 configs:
-  seed: {content: "CREATE TABLE orders (item text); INSERT INTO orders VALUES ('seed'); SELECT pg_sleep(3);"}
+  seed: {content: "CREATE TABLE orders (item text); INSERT INTO orders VALUES ('seed'); SELECT pg_sleep(3);$awkward"}
 volumes:
   db:
 END

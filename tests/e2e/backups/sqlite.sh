@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Databases among live files: SQLite is saved consistently, and others are reported.
+# An SQLite database that is in use is saved as a single file, and tested by the drill.
 # shellcheck disable=SC2016,SC2317
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -23,10 +23,6 @@ keeps_attributes() {
 }
 test_case "it keeps its owner and mode, and has no WAL" keeps_attributes
 
-touch "$volumes/wal_data/PG_VERSION"
-test_case "another database that is being written gets a warning" prints 'postgres database.*stop: true' eval 'w 1 backup now wal_data 2>&1'
-rm "$volumes/wal_data/PG_VERSION"
-
 w 1 stop wal >/dev/null
 test_case "the drill checks the database" prints '^wal_data: verified.* 1 SQLite database intact' w 1 backup verify
 finds_corruption() {
@@ -35,6 +31,24 @@ finds_corruption() {
         w 1 backup now wal_data && says 'bad.db: row 1 missing from index' w 1 backup verify && says 'did not restore' w 1 status
 }
 test_case "a corrupt database fails the drill" finds_corruption
+finds_truncation() {
+    rm "$volumes/wal_data/bad.db" && sqlite3 "$volumes/wal_data/cut.db" 'CREATE TABLE t AS SELECT zeroblob(50000)' &&
+        w 1 backup now wal_data && truncate -s 20001 "$volumes/wal_data/cut.db" && w 1 backup now wal_data &&
+        says 'cut.db: .*malformed' w 1 backup verify && rm "$volumes/wal_data/cut.db"
+}
+test_case "so does one that was cut short since the last backup" finds_truncation
+notes_own_collation() {
+    python3 - "$volumes/wal_data/names.db" <<'END' || return 1
+import sqlite3, sys
+db = sqlite3.connect(sys.argv[1])
+db.create_collation("NOCASE", lambda a, b: (a.lower() > b.lower()) - (a.lower() < b.lower()))
+db.execute("CREATE TABLE t (name TEXT COLLATE NOCASE UNIQUE)")
+db.executemany("INSERT INTO t VALUES (?)", [("\xe4a",), ("\xc4b",), ("\xe4c",), ("\xc4d",)])
+db.commit()
+END
+    w 1 backup now wal_data && prints 'not tested: .*names.db.*collation' eval 'w 1 backup verify 2>&1'
+}
+test_case "an index in the order of the application's own NOCASE is only not tested" notes_own_collation
 
 # The volume of a single file has the whole project as its directory.
 file=$(compose one <<END
@@ -47,7 +61,7 @@ db="$project/app [1].db"
 sqlite3 "$db" 'CREATE TABLE counter AS SELECT -1 AS n' && echo "# old" >"$project/.env" && w 1 deploy -f "$file" >/dev/null || exit 1
 volume=$(w 1 volume ls | grep -o 'one_file[^ ]*')
 saves_one_file() {
-    prints 'saved consistently' w 1 backup now "$volume" &&
+    prints '\(snapshot' w 1 backup now "$volume" &&
         equal "$(plain ls --path "/volumes/$volume" latest | sed -n 's|.*/data/||p')" 'app [1].db'
 }
 test_case "the backup of a single file has nothing else of the project" saves_one_file
@@ -61,10 +75,10 @@ test_case "its restore replaces only that file" restores '= -1' w 1 volume resto
 test_case "so does that of its old data" restores '= -2' w 1 volume old restore "$(w 1 volume old ls | grep -o 'one_file[^ ]*replaced[^ ]*' | head -1)"
 
 sqlite3 "$db" 'PRAGMA journal_mode = WAL' >/dev/null
-warns_of_wal() { prints 'WAL.mode' echo "$1" && prints 'mount its directory' echo "$1" && lacks consistently echo "$1"; }
+warns_of_wal() { prints 'WAL.mode' echo "$1" && prints 'mount its directory' echo "$1"; }
 test_case "plan warns of a single file in WAL mode" warns_of_wal "$(w 1 plan -f "$file" 2>&1)"
 test_case "deploy warns of it" warns_of_wal "$(w 1 deploy -f "$file" 2>&1)"
-test_case "its backup is not called consistent" warns_of_wal "$(w 1 backup now "$volume" 2>&1)"
+test_case "so does its backup" warns_of_wal "$(w 1 backup now "$volume" 2>&1)"
 test_case "status warns of that backup" warns_of_wal "$(w 1 status 2>&1)"
 
 test_case "a backup of a whole directory gives only that file" restores '> 0' w 1 volume restore "$volume" --from wal_data --at latest
@@ -92,7 +106,7 @@ services:
 volumes: {data: {}, db: {}}
 END
     )" && cp "$LAB_RUN/a.db" "$volumes/three_db" && cp "$LAB_RUN/a.db" "$volumes/three_data" &&
-        prints 'saved consistently' w 1 backup now three_db && w 1 deploy -f "$(compose three <<END
+        lacks WAL eval 'w 1 backup now three_db 2>&1' && w 1 deploy -f "$(compose three <<END
 services:
   app:
     image: demo/busybox:1
@@ -104,6 +118,6 @@ END
     )"
 }
 test_case "a file of one volume is mounted inside another" splits_database
-test_case "the backup with the database is not called consistent" warns_of_wal "$(w 1 backup now three_db 2>&1)"
-test_case "nor is the one with its WAL" warns_of_wal "$(w 1 backup now three_data 2>&1)"
+test_case "the backup with the database warns of that" warns_of_wal "$(w 1 backup now three_db 2>&1)"
+test_case "so does the one with its WAL" warns_of_wal "$(w 1 backup now three_data 2>&1)"
 finish

@@ -48,9 +48,9 @@ test_case "that backup is retried, although the schedule is off" eval 'wait_for 
 
 warns_without_room() {
     wait_for 10 "the cleanup" has_no_leftovers 1 &&
-        fallocate -l $(($(df -k --output=avail "$volumes" | tail -1) - 150000))k "$volumes/filler" &&
-        prints 'no room for a copy' w 1 backup now journal_data && says 'SQLite database was backed up from live files' w 1 status &&
-        rm "$volumes/filler" && sqlite_round journal && lacks 'live files' eval 'w 1 status || :'
+        fallocate -l $(($(df -k --output=avail "$volumes" | tail -1) - 100000))k "$volumes/filler" &&
+        prints 'no room for a copy' eval 'w 1 backup now journal_data 2>&1' && says 'not of one moment' w 1 status &&
+        rm "$volumes/filler" && sqlite_round journal && lacks 'one moment' eval 'w 1 status || :'
 }
 test_case "without room for a copy, the backup and the status warn" warns_without_room
 finish

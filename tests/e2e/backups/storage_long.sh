@@ -67,7 +67,7 @@ volumes=$LAB_DATA/2/volumes
 
 test_case "everything is backed up" w 1 backup now
 all=$(methods)
-for volume in app_a=snapshot app_b=snapshot app_logs@n1=snapshot app_logs@n2=live app_bound=live app_disk=live app_db=dump app_big=stop; do
+for volume in app_a=snapshot app_b=snapshot app_logs@n1=snapshot app_logs@n2=snapshot app_bound=snapshot app_disk=snapshot app_db=dump app_big=stop; do
     test_case "the method is $volume" grep -qw -- "$volume" <<<"$all"
 done
 test_case "a volume that has never held data has no snapshot" not grep -q app_empty <<<"$all"

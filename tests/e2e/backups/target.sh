@@ -68,13 +68,13 @@ test_case "and the other settings stay" target '.settings | .keep.daily == 3 and
 test_case "a missing repository is not created again" says "no longer at its URL" set_target "$url"
 offsite_start directory
 
-test_case "plan names the line for a database" prints "Warning: shop_data .*dump: 'pg_dumpall -U clerk'" w 1 plan -f "$file"
+test_case "plan has no warning for a database without a dump" has_but_lacks "shop_data .*from a snapshot" "Warning: shop_data" w 1 plan -f "$file"
 sed -i 's/backup: false/backup: "@weekly"/' "$file"
 test_case "plan shows a changed schedule" says "update +shop_cache +backup schedule" w 1 plan --exit-code -f "$file"
 test_case "an unknown name is refused" says "no stack or volume named 'shpo'" w 1 backup now shpo
-test_case "a volume is backed up on request" prints "^shop_data: saved to default as [0-9a-f]{8} \(live" w 1 backup now shop_data
+test_case "a volume is backed up on request" prints "^shop_data: saved to default as [0-9a-f]{8} \(snapshot" w 1 backup now shop_data
 listed() {
-    w 1 backup ls --json | jq -e '.[] | select(.name == "shop_data") | .state == "ok" and .method == "live" and .at_ms > 0' &&
+    w 1 backup ls --json | jq -e '.[] | select(.name == "shop_data") | .state == "ok" and .method == "snapshot" and .at_ms > 0' &&
         [ "$(w 1 backup ls -q shop)" = "$(w 1 backup ls --filter name=shop_data --format '{snapshot}')" ]
 }
 test_case "'backup ls' shows it, and finds its snapshot in the repository" listed
@@ -90,7 +90,6 @@ gets_project_file() {
         w 1 backup get notes:./app.ini && diff app.ini - <<<changed && w 1 rm notes
 }
 test_case "a changed project file is downloaded as itself, not as an archive" gets_project_file
-test_case "status reports the database that was copied live" unwell "postgres database was backed up from live" 1
 metrics() { in_host 1 curl -fsS http://127.0.0.1:7480/metrics; }
 test_case "the metrics have its time" prints '^wherry_offsite_last_success_timestamp_seconds\{.*"shop_data"\} [0-9]{10}$' metrics
 

@@ -141,7 +141,7 @@ int statfs(const char *path, struct statfs *fs)
     if (syscall(SYS_statfs, path, fs) < 0)
         return -1;
     if (me && fs->f_type == TMPFS_MAGIC && !str_starts(path, "/run") && !str_starts(path, "/tmp"))
-        fs->f_type = EXT4_SUPER_MAGIC;
+        fs->f_type = world->has_reflinks ? XFS_SUPER_MAGIC : EXT4_SUPER_MAGIC;
     return 0;
 }
 

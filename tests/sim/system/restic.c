@@ -8,6 +8,8 @@
 #include "base/digest.h"
 #include "base/fs/file.h"
 #include "base/reason.h"
+#include "runtime/moment/moment.h"
+#include "runtime/moment/view.h"
 #include "runtime/restic/restic.h"
 
 #include <dirent.h>
@@ -53,6 +55,36 @@ static int copy_tree(const char *from, const char *to, struct restic_saved *sum,
     }
     free(entries);
     return rv;
+}
+
+/* The same through the calls that a view makes. A file that has vanished is left out. */
+static int copy_moment(struct moment *moment, const struct listing_entry *entry, const char *to,
+                       struct restic_saved *sum, struct err *err)
+{
+    const struct listing *listing = moment_listing(moment);
+    int rv = S_ISDIR(entry->mode) ? file_mkdirs(to, 0755, err) : 0;
+    for (size_t i = 0; i < entry->children && rv == 0; i++) {
+        const struct listing_entry *child = &listing->entries[entry->first + i];
+        cleanup_free char *target = str_printf("%s/%s", to, listing_name(listing, child));
+        rv = copy_moment(moment, child, target, sum, err);
+    }
+    struct moment_file *file = S_ISREG(entry->mode) ? moment_open(moment, entry, NULL) : NULL;
+    if (!file)
+        return rv;
+    cleanup_free char *content = mem_alloc((size_t)entry->size + 1, 1);
+    const int64_t len = moment_read(file, content, (size_t)entry->size, 0, err);
+    moment_close(file);
+    if (len < 0)
+        return err->code;
+    sum->files++;
+    sum->bytes += len;
+    return file_write_fast(to, content, (size_t)len, 0644, err);
+}
+
+int view_check(struct err *err)
+{
+    (void)err;
+    return 0;
 }
 
 /* Every call takes a while, and needs the target. */
@@ -109,7 +141,10 @@ int restic_backup(const struct restic *r, const struct restic_backup *backup,
     int rv = file_mkdirs(dir, 0755, err);
     for (size_t i = 0; i < backup->sources_n && rv == 0; i++) {
         cleanup_free char *to = str_printf("%s/%s", dir, backup->sources[i].name);
-        rv = copy_tree(backup->sources[i].path, to, ret, err);
+        rv =
+            i == 0 && backup->moment
+                ? copy_moment(backup->moment, moment_listing(backup->moment)->entries, to, ret, err)
+                : copy_tree(backup->sources[i].path, to, ret, err);
     }
     if (rv < 0) {
         ret->id[0] = '\0';

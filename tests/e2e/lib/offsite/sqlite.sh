@@ -44,7 +44,7 @@ sqlite_round() {
     local before copy=$LAB_DATA/copy.db
     rm -f "$copy"*
     keeps_committing "$1" && before=$(committed "$1") &&
-        w 1 backup now --json "$1_data" | tee /dev/stderr | jq -e '.[0] | select(.error + .live_database == "").paused_ms' >>"$LAB_RUN/$1.pauses" &&
+        w 1 backup now --json "$1_data" | tee /dev/stderr | jq -e '.[0] | select(.error + .inconsistency == "").paused_ms' >>"$LAB_RUN/$1.pauses" &&
         w 1 backup get "$1_data" 'app [1].db' -o - >"$copy" &&
         equal "$(sqlite3 "$copy" 'PRAGMA integrity_check(3)')" ok &&
         equal "$(sqlite3 "$copy" "SELECT n >= $before, n = (SELECT count(*) FROM t WHERE v IS NULL) FROM counter")" '1|1'

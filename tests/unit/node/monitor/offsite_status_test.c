@@ -438,13 +438,19 @@ static void plan(struct deploy_service service, bool reflinks)
 
 #define PLAN(reflinks, ...) plan((struct deploy_service)__VA_ARGS__, reflinks)
 
-static void a_plan_warns_of_a_live_database_unless_it_has_a_snapshot_or_dump(void **state)
+static void a_plan_needs_no_setting_for_a_database_but_warns_of_redis(void **state)
 {
     (void)state;
     PLAN(false, POSTGRES());
-    assert_text_has("backup app_a: @every 24h to vault; from live files\n");
-    assert_text_has("backup-risk app_a: app_a has a postgres database");
-    PLAN(true, POSTGRES());
+    assert_text_has("backup app_a: @every 24h to vault; from a snapshot\n");
+    assert_null(strstr(text.data, "backup-risk"));
+    PLAN(false,
+         {.name = "db",
+          .spec = {
+              .image = "redis:7", .replicas = 1, MOUNTS({.source = "app_a", .target = "/data"})}});
+    assert_text_has(
+        "backup-risk app_a: app_a has a redis database, which saves up to an hour late");
+    PLAN(true, POSTGRES(DUMP("pg_dumpall -U shop")));
     assert_text_has("backup app_a: @every 24h to vault; from a snapshot\n");
     assert_null(strstr(text.data, "backup-risk"));
     PLAN(false, POSTGRES(DUMP("pg_dumpall -U shop"), .backup.schedule = "@hourly"));
@@ -553,7 +559,7 @@ int main(void)
         TEST(the_summary_has_the_oldest_good_backup_and_counts_the_missing),
         TEST(a_restore_is_reported_while_it_fails_or_is_stuck_but_not_once_canceled),
         TEST(a_limited_token_sees_and_requests_only_the_backups_of_its_stacks),
-        TEST(a_plan_warns_of_a_live_database_unless_it_has_a_snapshot_or_dump),
+        TEST(a_plan_needs_no_setting_for_a_database_but_warns_of_redis),
         TEST(an_empty_volume_is_no_live_database),
         TEST(a_socket_is_not_named_as_left_out),
         TEST(a_plan_names_what_is_not_backed_up_or_cannot_be_restored),
