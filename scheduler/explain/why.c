@@ -7,6 +7,7 @@
 
 #include "base/base.h"
 #include "base/container/vm_options.h"
+#include "store/node/node_fit.h"
 
 enum {
     MIB = 1 << 20,
@@ -23,14 +24,8 @@ static const char *home_name(const struct view *view, int64_t home)
 /* The first constraint of @spec that @node does not meet. */
 static void say_constraint(const struct spec *spec, const struct node *node, struct buf *out)
 {
-    for (size_t i = 0; i < spec->constraints_n; i++) {
-        const struct constraint *c = &spec->constraints[i];
-        if (constraint_matches(c, node))
-            continue;
-        buf_printf(out, "does not meet constraint %.100s %s %.100s", str_or_empty(c->key),
-                   c->negated ? "!=" : "==", str_or_empty(c->value));
-        return;
-    }
+    cleanup_free char *text = node_fit_unmet_constraint(spec, node);
+    buf_puts(out, str_or_empty(text));
 }
 
 /* The first resource of which too few are left. */

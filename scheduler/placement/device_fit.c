@@ -22,7 +22,7 @@ bool device_fit(const struct spec *spec, const struct node *node, struct err *wh
         if (device_request_select(&o->device_requests[i], &node->inventory, NULL, why) < 0)
             return false;
     if (o->device_requests_n > 0 || !options_request_devices(o) ||
-        filter_runtime(NVIDIA_RUNTIME, node))
+        node_fit_runtime(NVIDIA_RUNTIME, node))
         return true;
     cleanup_of(device_request) struct device_request implied = implied_request(spec);
     return device_request_select(&implied, &node->inventory, NULL, why) == 0;

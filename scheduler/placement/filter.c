@@ -9,7 +9,6 @@
 #include "scheduler/storage/volume_affinity.h"
 
 #include "base/base.h"
-#include "base/container/architecture.h"
 #include "base/container/device_request.h"
 #include "scheduler/placement/port_holders.h"
 #include "store/replication/replication.h"
@@ -139,77 +138,23 @@ void demand_settle(struct demand *demand, const struct lookup *lookup, int64_t n
     demand->copy_bytes = 0;
 }
 
-bool filter_constraints(const struct spec *spec, const struct node *node)
-{
-    for (size_t i = 0; i < spec->constraints_n; i++)
-        if (!constraint_matches(&spec->constraints[i], node))
-            return false;
-    return true;
-}
-
-/* Is @word one of @list, "crun,runc"? */
-static bool is_listed(const char *list, const char *word)
-{
-    size_t len = strlen(word);
-    for (const char *at = list; *at; at += strspn(at, ",")) {
-        size_t n = strcspn(at, ",");
-        if (n == len && strncmp(at, word, len) == 0)
-            return true;
-        at += n;
-    }
-    return false;
-}
-
-bool filter_platform(const char *platform, const struct node *node)
-{
-    const char *variant;
-    if (!platform || !*platform)
-        return true;
-    const char *os = str_or_empty(node->os);
-    size_t os_len = strlen(os);
-    if (strncmp(platform, os, os_len) != 0 || platform[os_len] != '/')
-        return false;
-    const char *rest = platform + os_len + 1;
-    cleanup_free char *given = str_printf("%.*s", (int)strcspn(rest, "/"), rest);
-    const char *arch = architecture_of(given, &variant);
-    const char *more = pair_get(node->labels, node->labels_n, NODE_LABEL_RUNS_TOO);
-    return *arch && (str_equal(node->arch, arch) || is_listed(str_or_empty(more), arch));
-}
-
-/* Does @node run one of @architectures, "amd64,arm64"? None are named where they are not known. */
-static bool filter_image(const char *architectures, const struct node *node)
-{
-    if (!*str_or_empty(architectures) || is_listed(architectures, str_or_empty(node->arch)))
-        return true;
-    const char *more = pair_get(node->labels, node->labels_n, NODE_LABEL_RUNS_TOO);
-    return more && is_listed(architectures, more);
-}
-
-bool filter_runtime(const char *runtime, const struct node *node)
-{
-    const char *list = pair_get(node->labels, node->labels_n, NODE_LABEL_RUNTIMES);
-    return !runtime || !*runtime || !list || is_listed(list, runtime);
-}
-
 /* A CDI file may stand in for the runtime "nvidia". It can be absent for a while after a reboot,
  * which must not cost a task its home, so affinity.h checks that. Only a global service needs the
  * answer here, to know which nodes it is for. */
 static bool has_runtime(const struct spec *spec, const struct node *node)
 {
-    return filter_runtime(spec->options.runtime, node) ||
+    return node_fit_runtime(spec->options.runtime, node) ||
            (str_equal(spec->options.runtime, NVIDIA_RUNTIME) &&
             (!mode_is_global(spec->mode) || device_fit_lists_nvidia(node)));
 }
 
 enum refusal filter_machine(const struct spec *spec, const struct node *node)
 {
-    if (!filter_platform(spec->platform, node))
-        return REFUSED_PLATFORM;
-    if (!*str_or_empty(spec->platform) && !filter_image(spec->image_architectures, node))
+    if (!node_fit_image(spec, node))
         return REFUSED_PLATFORM;
     if (!has_runtime(spec, node))
         return REFUSED_RUNTIME;
-    return filter_constraints(spec, node) ? REFUSED_MAX : REFUSED_CONSTRAINT;
+    return node_fit_constraints(spec, node) ? REFUSED_MAX : REFUSED_CONSTRAINT;
 }
 
 bool filter_global(const struct spec *spec, const struct node *node)

@@ -6,11 +6,9 @@
 #define WHERRY_SCHEDULER_PLACEMENT_FILTER_H
 
 #include "scheduler/placement/ledger.h"
+#include "store/node/node_fit.h"
 
-/* What members say of themselves as labels, each a list such as "crun,runc". */
-#define NODE_LABEL_NO_VM    "wherry.no-vm"    /* why its virtual machines do not work */
-#define NODE_LABEL_RUNTIMES "wherry.runtimes" /* the OCI runtimes that work there */
-#define NODE_LABEL_RUNS_TOO "wherry.runs-too" /* architectures besides its own, "386" */
+#define NODE_LABEL_NO_VM "wherry.no-vm" /* why a node's virtual machines do not work */
 
 enum {
     HOME_ANY = 0,   /* no volume of it has a home yet */
@@ -67,22 +65,12 @@ const char *refusal_text_of_one(enum refusal refusal);
 /* The part of filter_node() that changes while replicas are placed: room. */
 enum refusal filter_room(const struct demand *demand, const struct node_ledger *page);
 
-/* True when @node is of @platform, "linux/arm64", or runs that too; "" and NULL are any. Of
- * "linux/arm/v7" the last part is not looked at: nodes do not say it. */
-bool filter_platform(const char *platform, const struct node *node);
-
-/* True when @node has the OCI runtime @runtime, or does not say which it has. */
-bool filter_runtime(const char *runtime, const struct node *node);
-
 /* Why a task of @spec cannot run on @node, by what the machine is: its platform, OCI runtimes and
  * what the constraints ask for. REFUSED_MAX when it can. */
 enum refusal filter_machine(const struct spec *spec, const struct node *node);
 
 /* True when a global service of @spec wants a task on @node, should that be up. */
 bool filter_global(const struct spec *spec, const struct node *node);
-
-/* True when @node meets all constraints of @spec. */
-bool filter_constraints(const struct spec *spec, const struct node *node);
 
 /* True if the node of @page fits, or would if it were not drained. */
 bool filter_fits_undrained(const struct demand *demand, const struct node_ledger *page);

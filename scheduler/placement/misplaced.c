@@ -31,7 +31,7 @@ static const char *reason_to_leave(const struct planner *planner, const struct s
                                    const struct node *node)
 {
     struct demand demand;
-    if (!filter_constraints(&service->spec, node))
+    if (!node_fit_constraints(&service->spec, node))
         return "its node no longer meets the constraints";
     if (!node->unreachable)
         return NULL;

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "store/git/git_state.h"
+#include "store/node/node_fit.h"
 #include "store/node/node_labels.h"
 #include "store/quota/cluster_resource_limits.h"
 #include "store/quota/quota_scope.h"
@@ -31,10 +32,8 @@ static void count_node(void *arg, const void *row)
 {
     struct node_count *count = arg;
     const struct node *node = row;
-    bool fits = !node->witness && node->availability != AVAILABLE_DRAIN;
-    for (size_t i = 0; i < count->spec->constraints_n && fits; i++)
-        fits = constraint_matches(&count->spec->constraints[i], node);
-    count->n += fits;
+    count->n += !node->witness && node->availability != AVAILABLE_DRAIN &&
+                node_fit_constraints(count->spec, node);
 }
 
 int64_t quota_runs_of(struct store *store, const struct service *service)

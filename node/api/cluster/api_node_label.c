@@ -37,8 +37,8 @@ static void find_misplaced(struct store *store, const struct node *before, const
     for (size_t i = 0; i < n; i++) {
         cleanup_of(spec) struct spec spec = {0};
         if (tasks[i].desired != DESIRED_RUN || task_is_terminal(tasks[i].state) ||
-            store_task_spec(store, &tasks[i], &spec) < 0 || !filter_constraints(&spec, before) ||
-            filter_constraints(&spec, after))
+            store_task_spec(store, &tasks[i], &spec) < 0 || !node_fit_constraints(&spec, before) ||
+            node_fit_constraints(&spec, after))
             continue;
         LIST_ADD(reply->warnings) =
             str_printf("%s no longer meets the constraints of %s.%s.%" PRId64 ": %s", before->name,

@@ -121,7 +121,8 @@ struct question {
 /* True when @port, which is one of @spec, may be opened on @node, or anywhere if that is NULL. */
 static bool may_open(const struct spec *spec, const struct port_spec *port, const struct node *node)
 {
-    return port->published && (port->mode != PORT_HOST || !node || filter_constraints(spec, node));
+    return port->published &&
+           (port->mode != PORT_HOST || !node || node_fit_constraints(spec, node));
 }
 
 static bool is_published(const struct service *services, size_t n, const char *stack,

@@ -7,6 +7,7 @@
 #include "store/apply/storage/apply_storage_had_data.h"
 #include "store/apply/task/apply_live_move.h"
 #include "store/level.h"
+#include "store/node/node_fit.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/replication/replication.h"
 #include "store/storage/file_volume.h"
@@ -18,6 +19,7 @@
 enum {
     ADVICE_LEVEL = 12, /* errors are stored, so all nodes must word them alike */
     DIRECTORY_MOVE_LEVEL = 12,
+    PLACEMENT_CHECK_LEVEL = 12,
 };
 
 static void list_group(struct apply *apply, int64_t group, struct change_offsite_restore *ret)
@@ -234,6 +236,42 @@ static const char *find_live_obstacle(struct apply *apply, int64_t service_id,
                                            : NULL;
 }
 
+/* A job is done or waited for, so only other services are started again on the new node. */
+static bool would_restart(struct store *store, const struct service *service, int64_t node_id)
+{
+    struct task *tasks;
+    size_t n;
+    bool found = false;
+    store_list(store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    for (size_t i = 0; i < n; i++)
+        found |= tasks[i].node_id == node_id && tasks[i].desired != DESIRED_END &&
+                 !task_is_terminal(tasks[i].state);
+    record_free_list(&task_type, tasks, n);
+    return found && !service->stopped && !mode_is_job(service->spec.mode);
+}
+
+/* The scheduler was asked before the move began, but a service or the node may have changed since.
+ * A live move has a task on the new node, which the scheduler keeps checking. */
+static int check_placement(struct store *store, const struct offsite_restore *row, struct err *err)
+{
+    cleanup_of(moving_services) struct moving_services moving = {0};
+    cleanup_of(node) struct node to = {0};
+    if (store_level(store) < PLACEMENT_CHECK_LEVEL || row->live_task != 0 ||
+        store_get(store, TABLE_NODE, row->node_id, &to) < 0)
+        return 0;
+    volume_move_services(store, row->destination, &moving);
+    for (size_t i = 0; i < moving.list_n; i++) {
+        const struct service *s = &moving.list[i];
+        cleanup_free char *obstacle = node_fit_obstacle(&s->spec, &to);
+        if (obstacle && would_restart(store, s, row->from_node_id))
+            return err_set_reason(err, ERR_FAILED, REASON_VOLUME_MOVE_FAILED, row->destination,
+                                  "%.30s.%.30s could no longer run on %.30s, which %.80s; to move "
+                                  "the volume anyway, stop the service first",
+                                  s->stack, s->name, to.name, obstacle);
+    }
+    return 0;
+}
+
 /* Fails with ERR_BUSY if @moves have to wait, and otherwise if they can never go on. */
 static int check_moves(struct apply *apply, const struct change_offsite_restore *moves,
                        struct err *err)
@@ -256,6 +294,8 @@ static int check_moves(struct apply *apply, const struct change_offsite_restore 
                                    : NULL;
         if (obstacle)
             return err_set(err, ERR_UNSUPPORTED, "volume %.100s %s", volume.name, obstacle);
+        if (check_placement(apply->store, row, err) < 0)
+            return err->code;
         if (work && row->phase == RESTORE_FETCHING)
             return err_set(err, ERR_BUSY, "%.130s has to finish first", work);
     }

@@ -284,6 +284,46 @@ STAGED_RUN(a_move_waits_for_a_job_before_it_stops_the_service_and_can_be_cancele
     expect(home() == to && database_starts == 1 && running("report") == 0);
 }
 
+#define SLOW_REPORT                                                                                \
+    "report: {image: job, volumes: ['logs:/logs'], deploy: {mode: replicated-job},"                \
+    " environment: {SERVICE: report, DOES: once, STARTS_MS: 30000}}"
+
+/* The move waits for a job, before its tasks stop. */
+static struct user_command *start_slow_move(int to)
+{
+    within(60, running("report") == 0);
+    succeeds(N1, "job run --detach app.report");
+    within(10, running("report") == 1);
+    struct user_command *move = wherry_start(N1, "volume move app_data n%d", to + 1);
+    within(10, lines(wherry(N1, "status")->output, "waiting for app.report to finish"));
+    return move;
+}
+
+STAGED_RUN(a_move_is_given_up_if_its_service_can_no_longer_run_on_the_new_node)
+{
+    deploy_database("", SLOW_REPORT);
+    const int from = home(), to = (from + 1) % 3;
+    struct user_command *move = start_slow_move(to);
+    programs_on_start = count_starts;
+    succeeds(N1, "node pause n%d", to + 1);
+    expect(
+        lines(wherry_await(move)->output, "could no longer run on n%d, which is paused", to + 1));
+    expect(move->status != 0 && database_starts == 0);
+    succeeds(N1, "node activate n%d", to + 1);
+
+    move = start_slow_move(to);
+    compose("app",
+            "services: {" DATABASE " volumes: ['data:/named', 'logs:/logs'],"
+            " deploy: {placement: {constraints: [node.hostname == n%d]}}}, " SLOW_REPORT "}\n"
+            "volumes: {data: {}, logs: {}}",
+            from + 1);
+    succeeds(N1, "deploy --detach -f app/compose.yaml");
+    expect(lines(wherry_await(move)->output, "does not meet constraint node.hostname == n%d",
+                 from + 1));
+    within(60, serving("shop.db") == 1);
+    expect(move->status != 0 && home() == from);
+}
+
 STAGED_RUN(a_move_leaves_a_manual_stop_as_it_is)
 {
     deploy_database("", "");

@@ -57,7 +57,7 @@ static void test_platforms(void **state)
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         const struct node node = {.os = S(cases[i].os), .arch = S(cases[i].arch)};
-        if (filter_platform(cases[i].platform, &node) != cases[i].fits)
+        if (node_fit_platform(cases[i].platform, &node) != cases[i].fits)
             fail_msg("%s on %s/%s", cases[i].platform, cases[i].os, cases[i].arch);
     }
 }
@@ -67,14 +67,14 @@ static void test_what_a_machine_runs_besides_its_own(void **state)
     (void)state;
     struct pair more = {.key = S(NODE_LABEL_RUNS_TOO), .value = S("386")};
     struct node node = {.os = S("linux"), .arch = S("amd64")};
-    assert_false(filter_platform("linux/386", &node));
-    assert_true(filter_platform("linux/x86_64", &node));
+    assert_false(node_fit_platform("linux/386", &node));
+    assert_true(node_fit_platform("linux/x86_64", &node));
     node.labels = &more;
     node.labels_n = 1;
-    assert_true(filter_platform("linux/386", &node));
-    assert_true(filter_platform("linux/i386", &node));
-    assert_false(filter_platform("linux/38", &node));
-    assert_false(filter_platform("linux/arm", &node));
+    assert_true(node_fit_platform("linux/386", &node));
+    assert_true(node_fit_platform("linux/i386", &node));
+    assert_false(node_fit_platform("linux/38", &node));
+    assert_false(node_fit_platform("linux/arm", &node));
 }
 
 static void test_a_runtime_is_where_it_works(void **state)
