@@ -89,6 +89,16 @@ static int run_old_ls(struct cli *cli, const void *options, int words_n, char **
     return 0;
 }
 
+/* Older daemons have to be told that @v holds only one path of its volume. */
+static char *entry_to_send(struct cli *cli, const struct volume_info *v)
+{
+    cleanup_of(status_reply) struct status_reply status = {0};
+    struct err ignored;
+    if (*str_or_empty(v->old.entry))
+        cli_call(cli, "cluster.status", &(struct empty){0}, &status, &ignored);
+    return status.level < VOLUME_REPLACE_ENTRY_LEVEL ? v->old.entry : NULL;
+}
+
 static int run_old_restore(struct cli *cli, const void *options, int words_n, char **words,
                            struct err *err)
 {
@@ -102,7 +112,7 @@ static int run_old_restore(struct cli *cli, const void *options, int words_n, ch
     const struct volume_replace_request request = {.node = v.node,
                                                    .volume = words_n > 1 ? words[1] : v.old.volume,
                                                    .old_data = v.name,
-                                                   .entry = v.old.entry,
+                                                   .entry = entry_to_send(cli, &v),
                                                    .force = true};
     if (!*str_or_empty(request.volume))
         return err_set(err, ERR_INVALID,

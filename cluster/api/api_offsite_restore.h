@@ -89,9 +89,15 @@ struct volume_replace_request {
     char *digest; /* of the upload; "": not known */
     char *snapshot;
     char *old_data;
-    bool force;  /* restore even if @volume is not empty */
-    char *entry; /* the only path of the volume that @old_data holds; "": it holds everything */
+    bool force; /* restore even if @volume is not empty */
+    /* The only path of the volume that @old_data holds. From VOLUME_REPLACE_ENTRY_LEVEL on, the
+     * daemon knows that path, and refuses another. */
+    char *entry;
 } RECORD(volume_replace_request);
+
+enum {
+    VOLUME_REPLACE_ENTRY_LEVEL = 12,
+};
 
 /* offsite.restore */
 struct volume_restore_request {

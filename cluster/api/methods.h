@@ -316,7 +316,7 @@ enum verb_flags {
     X("volume.home", volume_home_request, empty, api_volume_home, VERB_FRESH)                      \
     X("volume.move", volume_move_request, restore_list_reply, api_volume_move, VERB_FRESH)         \
     X("volume.replace", volume_replace_request, restore_list_reply, api_volume_replace,            \
-      VERB_FRESH)                                                                                  \
+      VERB_FRESH | VERB_MEMBERS)                                                                   \
     X("volume.operations", empty, restore_list_reply, api_volume_operations,                       \
       VERB_READ | VERB_VIEWER)                                                                     \
     X("volume.promote", volume_promote_request, volume_promote_reply, api_volume_promote,          \

@@ -5,12 +5,15 @@
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/api/backup/restore_api_helpers.h"
+#include "node/cluster/call/elsewhere.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/plan/foresee.h"
 #include "node/storage/transfer/transfer.h"
+#include "runtime/volume/old_data.h"
+#include "runtime/volume/volume.h"
 #include "store/level.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/storage/volume_move.h"
@@ -23,6 +26,9 @@ struct beginning {
     struct change_volume_move move;
     struct node to;
     struct store *before, *after;
+    /* Of a restore. */
+    struct offsite_restore row;
+    struct node from;
 };
 
 /* Add the services of @volume that will be interrupted, for which the caller may want to wait. */
@@ -50,6 +56,8 @@ static void answer_beginning(struct beginning *b)
     record_release(&restore_list_reply_type, &b->reply);
     record_release(&change_volume_move_type, &b->move);
     record_release(&node_type, &b->to);
+    record_release(&offsite_restore_type, &b->row);
+    record_release(&node_type, &b->from);
     free(b);
 }
 
@@ -308,6 +316,36 @@ static int place_old_data(struct store *store, const struct node *node,
     return 0;
 }
 
+/* What a restore of one path has set aside must replace only that path, whoever asks. */
+static void work_read_entry(void *arg)
+{
+    struct beginning *b = arg;
+    cleanup_of(old_note) struct old_note note;
+    old_data_read(b->call->daemon->runtime, b->row.source, &note);
+    if (!*str_or_empty(note.entry))
+        return;
+    if (*str_or_empty(b->row.entry) && !str_equal(b->row.entry, note.entry))
+        err_set(&b->err, ERR_INVALID,
+                "invalid entry '%.50s': the old data %.80s has only '%.50s'; omit the entry",
+                b->row.entry, b->row.source, note.entry);
+    free(b->row.entry);
+    b->row.entry = steal(&note.entry);
+}
+
+static void begin_from_old_data(void *arg)
+{
+    struct beginning *b = arg;
+    struct daemon *d = b->call->daemon;
+    struct change_offsite_restore change = {
+        .operation = RESTORE_OP_CREATE, .restores = &b->row, .restores_n = 1};
+    if (b->err.code == 0 && (d->stopping || b->call->over))
+        err_set(&b->err, ERR_UNAVAILABLE, "the request was canceled");
+    if (b->err.code == 0 && place_old_data(d->store, &b->from, &change, &b->err) == 0)
+        propose_operation(b, CHANGE_OFFSITE_RESTORE, &change);
+    else
+        answer_beginning(b);
+}
+
 void api_volume_replace(struct api_call *c, const void *request)
 {
     const struct volume_replace_request *r = request;
@@ -327,14 +365,24 @@ void api_volume_replace(struct api_call *c, const void *request)
     }
     row.destination = backup_search_item(r->volume, &row.kind);
     row.from_node_id = node.id;
-    if (row.origin != ORIGIN_OLD_DATA && !api_volume_is_folder(c, r->volume))
+    const bool is_old_data = row.origin == ORIGIN_OLD_DATA;
+    if (!is_old_data && !api_volume_is_folder(c, r->volume))
+        return;
+    /* Only the node with the old data has its note. */
+    if (is_old_data && store_level(d->store) >= VOLUME_REPLACE_ENTRY_LEVEL &&
+        call_elsewhere(c, node.name, r, PROPOSE_TIMEOUT_MS))
         return;
     struct beginning *b = mem_alloc(1, sizeof(*b));
     b->call = c;
-    struct change_offsite_restore change = {
+    record_copy(&offsite_restore_type, &row, &b->row);
+    record_copy(&node_type, &node, &b->from);
+    const struct change_offsite_restore change = {
         .operation = RESTORE_OP_CREATE, .restores = &row, .restores_n = 1};
-    if (row.origin == ORIGIN_OLD_DATA ? place_old_data(d->store, &node, &change, &b->err) == 0
-                                      : is_used_there(d->store, &row, r->volume))
+    if (is_old_data && node.id == d->id && d->runtime && volume_name_ok(row.source))
+        daemon_job(d, POOL_CALLS, work_read_entry, begin_from_old_data, b);
+    else if (is_old_data)
+        begin_from_old_data(b);
+    else if (is_used_there(d->store, &row, r->volume))
         propose_operation(b, CHANGE_OFFSITE_RESTORE, &change);
     else
         answer_beginning(b);
