@@ -77,6 +77,10 @@ static void print_result(const struct restore_reply *r, bool dry_run, bool has_s
                has_site_key ? "kept"
                             : "to be reissued (no --site-key given); also set up any external\n"
                               "    account, DNS provider or DNS hook again");
+    if (r->git_sources)
+        printf("  %" PRId64 " git source%s paused; set any keys, tokens and webhook secrets again, "
+               "and once\n    the data is back, run 'wherry git resume NAME'\n",
+               r->git_sources, plural(r->git_sources));
     if (dry_run)
         return;
     printf("\n"

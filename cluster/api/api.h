@@ -778,6 +778,7 @@ struct restore_reply {
     size_t logins_n;
     int64_t secrets;      /* versions of secrets that are to be set again */
     int64_t certificates; /* of sites in the backup */
+    int64_t git_sources;  /* that are paused, and have lost their credentials */
 } RECORD(restore_reply);
 
 /* The longest times the loop was away, since the last call. */

@@ -163,6 +163,7 @@ static void on_restored(void *arg, const struct err *failed, const struct backup
     r->tokens = result->tokens;
     r->secrets = result->secrets;
     r->certificates = result->certificates;
+    r->git_sources = result->git_sources;
     r->homes_here = result->homes_here;
     r->homes_away = result->homes_away;
     r->homes_forgot = result->homes_forgot;

@@ -169,6 +169,20 @@ static void note_access(struct refounding *r, const struct cluster *old)
                             "key, run 'wherry cluster lock key' now, before a node restarts.\n");
 }
 
+static void find_git_source(void *names, const void *row)
+{
+    name_list_add(names, ((const struct git_source *)row)->name);
+}
+
+/* git_sources_refound() pauses them. */
+static void note_git_sources(struct refounding *r)
+{
+    struct name_list sources = {0};
+    store_each(r->apply->store, TABLE_GIT_SOURCE, find_git_source, &sources);
+    refounding_note_names(r, &sources, "Git sources are paused",
+                          "Once the data is back, run 'wherry git resume NAME'.");
+}
+
 int refound_offsite(struct apply *apply, const struct refound *refound, const struct cluster *old,
                     const struct node *nodes, size_t nodes_n, struct err *err)
 {
@@ -188,6 +202,7 @@ int refound_offsite(struct apply *apply, const struct refound *refound, const st
     refounding_move_constraints(&r);
     keep_sites(&r);
     note_access(&r, old);
+    note_git_sources(&r);
     r.survey.wanted = !r.offsite->goes_back && refound->cluster.level >= DISK_SURVEY_LEVEL;
     refounding_add_restore(&r, state, OFFSITE_STATE, old->uuid, "", false);
     name_list_release(&r.unfinished);

@@ -325,6 +325,7 @@ static int refound_all(struct apply *apply, const struct refound *refound,
     int rv = refound->offsite ? refound_offsite(apply, refound, &old, nodes, n, err) : 0;
     drop_tasks(apply, result);
     git_sources_refound(apply);
+    result->git_sources = store_count(apply->store, TABLE_GIT_SOURCE);
     drop_tokens(apply, refound->offsite && refound->offsite->keep_tokens, result);
     result->certificates = store_count(apply->store, TABLE_CERTIFICATE);
     if (!refound->offsite)

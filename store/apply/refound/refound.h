@@ -62,6 +62,7 @@ struct refound_result {
     char **logins;        /* registries that need a login again; NULL-terminated */
     int64_t secrets;      /* versions of secrets whose content is lost with the old key */
     int64_t certificates; /* of sites: they stay only with the site key */
+    int64_t git_sources;  /* which are paused */
 };
 
 /* Free what @result owns. */

@@ -344,3 +344,18 @@ STAGED_RUN(a_restored_cluster_takes_no_later_container_for_one_of_its_tasks)
     pass_time(30000);
     expect(running("early") == 10 && running("late") == 0);
 }
+
+STAGED_RUN(a_cluster_restore_says_that_git_sources_are_paused)
+{
+    form_cluster_of(3);
+    git_push("web", NULL, "services: {web: {image: web, environment: {SERVICE: web}}}");
+    succeeds(N1, "git add web https://git.test/web");
+    within(60, serving("web") == 1);
+    succeeds(N1, "backup target set /server/backups --schedule off --key-out /server/key");
+    succeeds(N1, "backup /server/state");
+    back_up_all();
+    lose_nodes(ALL_DISKS);
+    expect(lines(succeeds(N1, "restore --dry-run /server/state"), "1 git source paused"));
+    restore_nodes("");
+    expect(lines(succeeds(N1, "restore --start"), "Git sources are paused: web"));
+}
