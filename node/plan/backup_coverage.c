@@ -122,7 +122,7 @@ static void plan_gaps(struct planning *p)
     size_t n;
     offsite_gaps_list(p->store, p->deploy->name, &gaps, &n);
     for (size_t i = 0; i < n; i++)
-        add(p, PLAN_BACKUP, gaps[i].service, "not backed up: %s", gaps[i].what);
+        add(p, PLAN_BACKUP, gaps[i].user, "not backed up: %s", gaps[i].what);
     record_free_list(&offsite_gap_type, gaps, n);
 }
 

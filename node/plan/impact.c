@@ -11,8 +11,7 @@
 #include "scheduler/rollout/replace_task.h"
 #include "store/network/ip_families.h"
 #include "store/replication/replication.h"
-#include "store/storage/changed_project_file.h"
-#include "store/storage/locate_task_data.h"
+#include "store/storage/cluster_data.h"
 
 static const char *plural(size_t n)
 {
@@ -48,76 +47,93 @@ static bool is_on(struct dataset_copy copy, const char *name, const struct node 
     return copy.node && copy.node->id == node->id;
 }
 
-static void say_path(const struct data_index *index, const struct host_path *row,
-                     const struct node *node, struct buf *out)
+static void say_path(const struct data_entry *data, const struct node *node, struct buf *out)
 {
-    struct dataset_copy here = {0};
-    for (size_t i = 0; i < row->homes_n && !here.node; i++) {
-        const struct dataset_copy copy = data_index_locate_home(index, &row->homes[i]);
-        const struct node *home = dataset_copy_node(&copy);
-        if (!copy.is_unwritten && home && home->id == node->id)
-            here = copy;
-    }
-    if (host_path_shared_identity(row) == 0 && is_on(here, row->path, node, out))
+    if (!is_on(data->place, data->name, node, out))
+        return;
+    if (data->is_per_node)
+        buf_printf(out,
+                   "The data in %s is on %s: each node has its own, so no other has this data.\n",
+                   data->name, node->name);
+    else
         buf_printf(out,
                    "The data in %s is on %s: its tasks would wait until you run 'wherry volume "
                    "path %sforget'.\n",
-                   row->path, node->name,
-                   written_file_is_name(row->path) ? "" : "set-home' or 'wherry volume path ");
+                   data->name, node->name,
+                   data->kind == DATASET_FILE ? "" : "set-home' or 'wherry volume path ");
 }
 
-static void say_slot(struct store *store, const struct data_index *index,
-                     const struct slot_data *data, const struct node *node, struct buf *out)
+/* Say it once for all volumes of a slot. Those of a global service may be empty, each by itself. */
+static void say_slot(const struct data_entry *data, const struct node *node, struct buf *out)
 {
-    cleanup_of(service) struct service service = {0};
-    if (data->slot == 0 || store_find_service(store, data->stack, data->service, &service) < 0)
+    const struct slot_data *slot = data->slot;
+    const struct slot_copy *copy = data->place.is_current ? &slot->current : &slot->previous;
+    if ((!data->is_per_node && data->target != copy->targets[0]) ||
+        (!data->place.is_current && (slot->lost_ms == 0 || data->users_n == 0)) ||
+        !is_on(data->place, slot->name, node, out))
         return;
-    if (data->lost_ms != 0 && !data->unused && data->previous.targets_n > 0 &&
-        is_on(data_index_locate(index, data, &data->previous), data->name, node, out))
+    if (!data->place.is_current)
         buf_printf(out,
                    "The data that %s started without is on %s: 'wherry volume old restore' could "
                    "no longer bring it back.\n",
-                   data->name, node->name);
-    if (!slot_data_is_used(data) ||
-        !is_on(data_index_locate(index, data, &data->current), data->name, node, out))
-        return;
-    if (stateful_waits_for_data(&service.spec))
+                   slot->name, node->name);
+    else if (data->is_per_node)
+        buf_printf(out,
+                   "The data of %s.%s in %s is on %s: each node has its own, so no other has this "
+                   "data.\n",
+                   slot->stack, slot->service, data->target, node->name);
+    else if (data->users_n == 0)
+        buf_printf(out, "The volumes of %s are on %s: no service uses them now.\n", slot->name,
+                   node->name);
+    else if (stateful_waits_for_data(&data->users->service->spec))
         buf_printf(out,
                    "The volumes of %s are on %s: it would wait until you restore or renew "
                    "them, unless a drain moves it while it runs.\n",
-                   data->name, node->name);
+                   slot->name, node->name);
     else
         buf_printf(out,
                    "The anonymous volumes of %s are on %s: it would start without them, unless "
                    "a drain moves it while it runs.\n",
-                   data->name, node->name);
+                   slot->name, node->name);
 }
 
-static void say_volume(struct store *store, const struct data_index *index,
-                       const struct volume *volume, const struct node *node, struct buf *out)
+static const char *volume_fate(struct store *store, const struct data_entry *data,
+                               const struct node *node)
 {
-    if (!replication_uses_directory(volume))
-        impact_on_copies(store, volume, node, out);
-    else if (is_on(data_index_locate_volume(index, volume), volume->name, node, out))
-        buf_printf(out, "The data of volume %s is on %s: %s.\n", volume->name, node->name,
-                   volume_waits_for_data(store, volume, node->name)
-                       ? "its services would wait until you restore it, or run 'wherry volume "
-                         "abandon'"
-                       : "the cluster would start with an empty volume");
+    if (data->is_local)
+        return "it is a local volume, as of a standalone container, and has no backup";
+    if (data->is_per_node)
+        return "each node has its own, so no other has this data";
+    return volume_waits_for_data(store, data->volume, node->name)
+               ? "its services would wait until you restore it, or run 'wherry volume abandon'"
+               : "the cluster would start with an empty volume";
+}
+
+static void say_volume(struct store *store, const struct data_entry *data, const struct node *node,
+                       struct buf *out)
+{
+    if (data->volume && !data->is_per_node && !replication_uses_directory(data->volume))
+        impact_on_copies(store, data->volume, node, out);
+    else if (is_on(data->place, data->name, node, out))
+        buf_printf(out, "The data of volume %s is on %s: %s.\n", data->name, node->name,
+                   volume_fate(store, data, node));
 }
 
 /* Data counts whether or not a task has it. */
 static void say_data(struct store *store, const struct node *node, struct buf *out)
 {
-    struct data_index *index = data_index_read(store);
-    const struct data_rows *rows = data_index_rows(index);
-    for (size_t i = 0; i < rows->volumes_n; i++)
-        say_volume(store, index, &rows->volumes[i], node, out);
-    for (size_t i = 0; i < rows->paths_n; i++)
-        say_path(index, &rows->paths[i], node, out);
-    for (size_t i = 0; i < rows->slots_n; i++)
-        say_slot(store, index, &rows->slots[i], node, out);
-    data_index_free(index);
+    cleanup_cluster_data struct cluster_data all = cluster_data_read(store);
+    for (size_t i = 0; i < all.entries_n; i++) {
+        const struct data_entry *data = &all.entries[i];
+        if (data->is_shared || data->place.is_unwritten)
+            continue;
+        if (data->kind == DATASET_VOLUME)
+            say_volume(store, data, node, out);
+        else if (data->kind == DATASET_SLOT)
+            say_slot(data, node, out);
+        else
+            say_path(data, node, out);
+    }
 }
 
 static void say_families(struct daemon *d, const struct node *node, struct buf *out)

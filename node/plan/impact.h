@@ -17,7 +17,7 @@ struct store;
 struct volume;
 
 /* When @node leaves the cluster for good: the voters that remain, the nodes that reach each other
- * only through it, and volumes that it is the home of. */
+ * only through it, and the data that it has (store/storage/cluster_data.h). */
 void impact_of_loss(struct daemon *d, const struct node *node, struct buf *out);
 
 /* The part of impact_of_loss() about the replicated @volume. */

@@ -6,19 +6,15 @@
 #include "store/offsite/detect_database.h"
 #include "store/offsite/offsite_host_paths.h"
 #include "store/offsite/offsite_images.h"
+#include "store/storage/cluster_data.h"
 #include "store/storage/file_volume.h"
-#include "store/storage/locate_task_data.h"
 #include "store/storage/per_replica_volumes.h"
 #include "store/storage/storage.h"
-#include "store/storage/storage_had_data.h"
 #include "store/store.h"
 
 struct listing {
     struct store *store;
-    struct data_index *index;
-    const struct data_rows *rows; /* of @index */
-    struct service *services;
-    size_t services_n;
+    const struct data_rows *rows;
     struct offsite_item *items;
     size_t items_n;
 };
@@ -86,8 +82,10 @@ static void add_writer(struct offsite_item *item, const struct service *service,
         free(item->schedule);
         item->schedule = str_copy(schedule);
     }
-    if (item->writers_n == 0 || !str_equal(item->writers[item->writers_n - 1], name))
-        LIST_ADD(item->writers) = steal(&name);
+    for (size_t i = 0; i < item->writers_n; i++)
+        if (str_equal(item->writers[i], name))
+            return;
+    LIST_ADD(item->writers) = steal(&name);
 }
 
 static void add_volume_writer(const struct listing *l, struct offsite_item *item,
@@ -104,155 +102,107 @@ static void add_volume_writer(const struct listing *l, struct offsite_item *item
         item->database = str_copy(database);
 }
 
-/* --- named volumes ---------------------------------------------------------------------------- */
-
-static bool has_task_on(const struct listing *l, const struct service *service, int64_t node_id)
+/* Where an init container has it says nothing of what is in it. */
+static const char *target_of(const struct mount_spec *mount)
 {
-    struct task *tasks;
-    size_t n;
-    bool found = false;
-    store_list(l->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
-    for (size_t i = 0; i < n; i++)
-        found |= tasks[i].node_id == node_id;
-    record_free_list(&task_type, tasks, n);
-    return found;
+    return mount->step == 0 ? mount->target : "";
 }
 
-/* Fill in the writers of @volume. A global service sets @on_node for the nodes of its tasks. */
-static void find_writers(const struct listing *l, const struct volume *volume,
-                         struct offsite_item *item, bool *on_node)
+/* --- the kinds -------------------------------------------------------------------------------- */
+
+static char *name_on_node(const char *name, const struct data_entry *data)
 {
-    for (const struct service *s = l->services; s && s < l->services + l->services_n; s++)
-        for (size_t i = 0; i < s->spec.mounts_n && !s->removed; i++) {
-            const struct mount_spec *mount = &s->spec.mounts[i];
-            if (!is_writable_volume(mount) || !str_equal(mount->source, volume->name))
-                continue;
-            /* Where an init container has it says nothing of what is in it. */
-            add_volume_writer(l, item, s, mount->step == 0 ? mount->target : "",
-                              *str_or_empty(volume->backup));
-            for (size_t k = 0; k < l->rows->nodes_n && mode_is_global(s->spec.mode); k++)
-                on_node[k] = on_node[k] || has_task_on(l, s, l->rows->nodes[k].id);
-        }
+    return str_printf("%s@%s", name, data->place.node_name);
 }
 
-/* Global services give a volume no home: each node has its own. Marks outlast their tasks. */
-static size_t add_copies(struct listing *l, const struct volume *volume,
-                         const struct offsite_item *item, const bool *on_node)
+static void add_volume(struct listing *l, const struct data_entry *data)
 {
-    cleanup_free char *key = storage_key_of_volume(volume);
-    bool has_home = volume->home_node_id != 0 || *str_or_empty(volume->home_name);
-    size_t added = 0;
-    for (size_t i = 0; i < l->rows->nodes_n; i++) {
-        const struct node *node = &l->rows->nodes[i];
-        if (node->id == volume->home_node_id ||
-            (!on_node[i] && (has_home || !storage_is_marked(l->store, node->name, key))))
-            continue;
-        struct offsite_item *copy = &LIST_ADD(l->items);
-        record_copy(&offsite_item_type, item, copy);
-        free(copy->item);
-        copy->item = str_printf("%s@%s", volume->name, node->name);
-        copy->node_id = node->id;
-        added++;
-    }
-    return added;
-}
-
-static void add_volume(struct listing *l, const struct volume *volume)
-{
+    const struct volume *volume = data->volume;
+    if (data->is_local || data->is_shared || (data->is_per_node && data_entry_has_left(data)))
+        return;
     char *entry = file_volume_entry(l->store, volume);
     /* Like a host path, a user's file is backed up only while a service mounts it. */
     if (!entry && file_volume_is_in_place(volume))
         return;
     cleanup_of(stack) struct stack stack = {0};
-    cleanup_free bool *on_node = mem_alloc(l->rows->nodes_n + 1, sizeof(*on_node));
     store_get(l->store, TABLE_STACK, volume->stack_id, &stack);
+    const bool has_schedule = *str_or_empty(volume->backup);
     struct offsite_item item = {.kind = OFFSITE_VOLUME,
-                                .item = str_copy(volume->name),
-                                .storage = str_copy(volume->name),
+                                .item = data->is_per_node ? name_on_node(data->name, data)
+                                                          : str_copy(data->name),
+                                .storage = str_copy(data->name),
                                 .entry = entry,
                                 .stack = str_copy(stack.name),
-                                .schedule = *str_or_empty(volume->backup) ? str_copy(volume->backup)
-                                                                          : NULL};
-    find_writers(l, volume, &item, on_node);
-    size_t copies = add_copies(l, volume, &item, on_node);
-    item.node_id = volume->home_node_id;
-    item.is_on_namesake = data_index_locate_volume(l->index, volume).namesake != NULL;
-    if (item.node_id == 0 && *str_or_empty(volume->home_name))
-        item.lost_node = str_copy(volume->home_name);
-    if (copies == 0 || item.node_id != 0 || item.lost_node)
-        LIST_ADD(l->items) = item;
-    else
-        record_release(&offsite_item_type, &item);
-}
-
-/* --- slot volumes ----------------------------------------------------------------------------- */
-
-static void add_slot_volume(struct listing *l, const struct slot_data *slot, const char *target)
-{
-    const struct slot_copy *copy = &slot->current;
-    const struct dataset_copy place = data_index_locate(l->index, slot, copy);
-    cleanup_free char *name = slot_volume_name(slot->stack, slot->service, slot->slot, 0, target);
-    struct offsite_item item = {
-        .kind = OFFSITE_VOLUME,
-        .item = slot->slot == 0 ? str_printf("%s@%s", name, copy->node) : str_copy(name),
-        .storage =
-            slot_volume_name(slot->stack, slot->service, slot->slot, copy->generation, target),
-        .stack = str_copy(slot->stack)};
-    locate(&item, &place);
-    if (item.node_id != 0 && slot->lost_ms != 0 && slot_copy_has(&slot->previous, target))
-        item.lost_node = str_copy(slot->previous.node);
-    for (const struct service *s = l->services; s && s < l->services + l->services_n; s++)
-        if (!s->removed && !slot->unused && is_service(s, slot->stack, slot->service))
-            add_volume_writer(l, &item, s, per_replica_mount_point(&s->spec, target), false);
+                                .schedule = has_schedule ? str_copy(volume->backup) : NULL};
+    locate(&item, &data->place);
+    for (size_t i = 0; i < data->users_n; i++) {
+        const struct data_user *user = &data->users[i];
+        if (!user->mount->read_only)
+            add_volume_writer(l, &item, user->service, target_of(user->mount), has_schedule);
+    }
     LIST_ADD(l->items) = item;
 }
 
-/* --- host paths and files --------------------------------------------------------------------- */
-
-static struct offsite_item *find_or_add(struct listing *l, const struct service *service,
-                                        const struct dataset *data, const struct dataset_copy *copy)
+static void add_slot_volume(struct listing *l, const struct data_entry *data)
 {
-    const bool is_file = data->kind == DATASET_FILE;
-    const enum offsite_kind kind = is_file ? OFFSITE_FILE : OFFSITE_VOLUME;
+    const struct slot_data *slot = data->slot;
+    if (!data->place.is_current)
+        return;
     cleanup_free char *name =
-        is_file ? str_copy(data->name) : str_printf("%s@%s", data->name, copy->node_name);
+        slot_volume_name(slot->stack, slot->service, slot->slot, 0, data->target);
+    struct offsite_item item = {.kind = OFFSITE_VOLUME,
+                                .item =
+                                    data->is_per_node ? name_on_node(name, data) : str_copy(name),
+                                .storage = str_copy(data->name),
+                                .stack = str_copy(slot->stack)};
+    locate(&item, &data->place);
+    if (item.node_id != 0 && slot->lost_ms != 0 && slot_copy_has(&slot->previous, data->target))
+        item.lost_node = str_copy(slot->previous.node);
+    for (size_t i = 0; i < data->users_n; i++) {
+        const struct service *s = data->users[i].service;
+        add_volume_writer(l, &item, s, per_replica_mount_point(&s->spec, data->target), false);
+    }
+    LIST_ADD(l->items) = item;
+}
+
+/* Takes ownership of @name. */
+static struct offsite_item *find_or_add(struct listing *l, enum offsite_kind kind, char *name,
+                                        const struct data_entry *data, const char *stack)
+{
     for (size_t i = l->items_n; i > 0 && l->items[i - 1].kind == kind; i--)
-        if (str_equal(l->items[i - 1].item, name))
+        if (str_equal(l->items[i - 1].item, name)) {
+            free(name);
             return &l->items[i - 1];
+        }
     struct offsite_item *item = &LIST_ADD(l->items);
-    *item = (struct offsite_item){.kind = kind,
-                                  .item = steal(&name),
-                                  .storage = str_copy(data->name),
-                                  .stack = str_copy(service->stack)};
-    locate(item, copy);
+    *item = (struct offsite_item){
+        .kind = kind, .item = name, .storage = str_copy(data->name), .stack = str_copy(stack)};
+    locate(item, &data->place);
     return item;
 }
 
-static void add_host_path(struct listing *l, const struct service *service,
-                          const struct datasets *all, const struct mount_spec *mount)
+static void add_host_path(struct listing *l, const struct data_entry *data)
 {
-    cleanup_free char *path = offsite_path_of_mount(l->store, &service->spec, mount);
-    const struct dataset *data = path ? datasets_find(all, DATASET_HOST_PATH, path) : NULL;
-    for (size_t i = 0; data && i < data->copies_n; i++) {
-        struct offsite_item *item = find_or_add(l, service, data, &data->copies[i]);
-        if (!str_equal(item->stack, service->stack))
+    for (size_t i = 0; i < data->users_n && *data->place.node_name; i++) {
+        const struct service *s = data->users[i].service;
+        const struct mount_spec *mount = data->users[i].mount;
+        cleanup_free char *saved = offsite_path_of_mount(l->store, &s->spec, mount);
+        if (!saved)
+            continue;
+        struct offsite_item *item =
+            find_or_add(l, OFFSITE_VOLUME, name_on_node(data->name, data), data, s->stack);
+        if (!str_equal(item->stack, s->stack))
             free(steal(&item->stack));
-        add_volume_writer(l, item, service, mount->step == 0 ? mount->target : "", false);
+        add_volume_writer(l, item, s, target_of(mount), false);
     }
 }
 
-/* @kind is DATASET_HOST_PATH or DATASET_FILE. */
-static void add_homes(struct listing *l, enum dataset_kind kind)
+/* A file that was changed on several nodes is backed up on the first. */
+static void add_file(struct listing *l, const struct data_entry *data)
 {
-    for (const struct service *s = l->services; s && s < l->services + l->services_n; s++) {
-        if (s->removed || s->spec.mounts_n == 0)
-            continue;
-        cleanup_datasets struct datasets all = datasets_of(l->index, s, &s->spec, 1);
-        for (size_t i = 0; i < s->spec.mounts_n && kind == DATASET_HOST_PATH; i++)
-            add_host_path(l, s, &all, &s->spec.mounts[i]);
-        for (size_t i = 0; i < all.list_n && kind == DATASET_FILE; i++)
-            if (all.list[i].kind == kind)
-                add_writer(find_or_add(l, s, &all.list[i], all.list[i].copies), s, false);
+    for (size_t i = 0; i < data->users_n; i++) {
+        const struct service *s = data->users[i].service;
+        add_writer(find_or_add(l, OFFSITE_FILE, str_copy(data->name), data, s->stack), s, false);
     }
 }
 
@@ -271,15 +221,18 @@ static void add_images(struct listing *l)
     record_free_list(&offsite_image_type, images, n);
 }
 
-static void add_volumes(struct listing *l)
+static void add_data(struct listing *l, const struct cluster_data *data)
 {
-    const struct data_rows *rows = l->rows;
-    for (size_t i = 0; i < rows->volumes_n; i++)
-        if (storage_of_volume(&rows->volumes[i]) == STORAGE_VOLUME)
-            add_volume(l, &rows->volumes[i]);
-    for (size_t i = 0; i < rows->slots_n; i++)
-        for (size_t k = 0; k < rows->slots[i].current.targets_n; k++)
-            add_slot_volume(l, &rows->slots[i], rows->slots[i].current.targets[k]);
+    static void (*const add[])(struct listing *, const struct data_entry *) = {
+        [DATASET_VOLUME] = add_volume,
+        [DATASET_SLOT] = add_slot_volume,
+        [DATASET_HOST_PATH] = add_host_path,
+        [DATASET_FILE] = add_file,
+    };
+    for (size_t kind = 0; kind < ARRAY_SIZE(add); kind++)
+        for (size_t i = 0; i < data->entries_n; i++)
+            if (data->entries[i].kind == kind)
+                add[kind](l, &data->entries[i]);
 }
 
 static void fill_empty(char **text)
@@ -290,14 +243,11 @@ static void fill_empty(char **text)
 
 void offsite_items_list(struct store *store, struct offsite_item **ret, size_t *ret_n)
 {
-    struct listing l = {.store = store, .index = data_index_read(store)};
-    l.rows = data_index_rows(l.index);
-    store_list(store, TABLE_SERVICE, BY_NONE, 0, &l.services, &l.services_n);
+    cleanup_cluster_data struct cluster_data data = cluster_data_read(store);
+    struct listing l = {.store = store, .rows = data_index_rows(data.index)};
     int64_t coordinator = offsite_coordinator(store);
     LIST_ADD(l.items) = (struct offsite_item){.kind = OFFSITE_STATE, .node_id = coordinator};
-    add_volumes(&l);
-    add_homes(&l, DATASET_HOST_PATH);
-    add_homes(&l, DATASET_FILE);
+    add_data(&l, &data);
     add_images(&l);
     for (struct offsite_item *item = l.items; item && item < l.items + l.items_n; item++) {
         char **texts[] = {&item->item,      &item->storage,      &item->stack,    &item->schedule,
@@ -305,8 +255,6 @@ void offsite_items_list(struct store *store, struct offsite_item **ret, size_t *
         for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
             fill_empty(texts[i]);
     }
-    data_index_free(l.index);
-    record_free_list(&service_type, l.services, l.services_n);
     *ret = l.items;
     *ret_n = l.items_n;
 }

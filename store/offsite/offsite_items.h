@@ -3,7 +3,8 @@
  * offsite_items - list what has to be backed up, on which node, and how.
  *
  * The nodes that run backups, `plan`, `status` and restores all use this list, so they agree. It is
- * the same for every target. Pure functions; the store's thread.
+ * the same for every target, and derives from the list of all data (store/storage/cluster_data.h).
+ * Pure functions; the store's thread.
  *
  * An item is one thing that is backed up, and a target is a repository that it is backed up to
  * (offsite.h). A slot volume is a volume of a single replica. Its name ends in a generation number,
@@ -48,8 +49,9 @@ struct offsite_item {
 #define OFFSITE_WAL_FILE "WAL-mode SQLite"
 
 /* List the cluster's state and all volumes, changed project files and images, including items whose
- * backups are off. Host paths are listed as offsite_host_paths.h says. Volumes on a file server or
- * in memory are not listed. No string is NULL. Free the list with record_free_list(). */
+ * backups are off. Host paths are listed as offsite_host_paths.h says. Volumes on a file server,
+ * in memory or known only to their node are not listed. No string is NULL. Free the list with
+ * record_free_list(). */
 void offsite_items_list(struct store *store, struct offsite_item **ret, size_t *ret_n);
 
 /* Return the ID of the node that backs up the state and deletes expired backups, or 0 if there is

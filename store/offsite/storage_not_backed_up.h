@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * storage_not_backed_up - list the storage that services mount but off-site backups do not cover.
+ * storage_not_backed_up - list the data (store/storage/cluster_data.h) that backups do not cover.
  *
  * The code calls each piece of such storage a "gap". Pure functions; the store's thread.
  */
@@ -12,15 +12,17 @@
 struct store;
 
 struct offsite_gap {
-    char *service; /* the first service that mounts the storage, "shop.web" */
-    char *what;    /* "host path /srv/media", "network volume shop_files" */
+    char *user; /* the first service that mounts the storage, "shop.web", or else "node n1" */
+    char *what; /* "host path /srv/media", "network volume shop_files", "local volume cache" */
     char *stack;
-    bool is_written; /* a service without "backup: false" can write to the storage */
+    bool is_written; /* a service without "backup: false" can write to it, or it is local */
+    bool is_local;   /* as in struct data_entry */
 } RECORD(offsite_gap);
 
-/* List the storage that is mounted but not backed up: host paths with data, and volumes on file
- * servers. Only the services of @stack are examined, or all services if @stack is NULL. Storage
- * that several stacks mount is listed once for each stack. Free the list with record_free_list().
+/* List the storage that is not backed up: mounted host paths with data, mounted volumes on file
+ * servers, and local volumes. Unless @stack is NULL, only what its services mount is listed.
+ * Storage that several stacks mount is listed once for each stack. Free the list with
+ * record_free_list().
  */
 void offsite_gaps_list(struct store *store, const char *stack, struct offsite_gap **ret,
                        size_t *ret_n);

@@ -107,7 +107,7 @@ struct data_index *data_index_read(struct store *store);
 struct data_index *data_index_read_for(struct store *store, const struct task *task,
                                        const struct spec *spec);
 
-/* Return the rows of @index. Use this to list all data, including data that no task uses. */
+/* Return the rows of @index. To list all data, see cluster_data.h. */
 const struct data_rows *data_index_rows(const struct data_index *index);
 
 /* Free @index, which may be NULL. */

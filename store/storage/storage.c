@@ -207,6 +207,15 @@ char *storage_key(const struct mount_spec *mount, const struct volume *volume)
     return volume ? storage_key_of_volume(volume) : str_copy(mount->source);
 }
 
+bool storage_is_container_volume(const char *name)
+{
+    const char *dash = strrchr(name, '-');
+    if (!dash || !dash[1] || strspn(dash + 1, "0123456789") != strlen(dash + 1))
+        return false;
+    const size_t n = strspn(name + 1, "0123456789");
+    return (name[0] == 't' && n > 0 && dash == name + 1 + n) || str_starts(name, "c-");
+}
+
 bool storage_key_is_temporary(const char *key)
 {
     return is_in(key, "/tmp") || is_in(key, "/run") || is_in(key, "/var/run") ||

@@ -74,6 +74,9 @@ char *storage_key_of_volume(const struct volume *volume);
 /* Like storage_key(), for the host path @path. */
 char *storage_key_of_path(const char *path);
 
+/* True for the name of a volume that a node has made for one container: "t42-0" or "c-web-0". */
+bool storage_is_container_volume(const char *name);
+
 /* True for a key in a directory that the system empties when it boots, such as /tmp. */
 bool storage_key_is_temporary(const char *key);
 

@@ -20,6 +20,7 @@ struct volume;
 
 enum {
     STORAGE_MARK_LEVEL = 10, /* the cluster feature level that marks require */
+    STORAGE_MARK_LEFT_NODE_LEVEL = 12,
     STORAGE_MARKS_MAX = 100000,
 };
 
@@ -40,6 +41,9 @@ struct change_storage_mark {
     char **cleared;
     size_t cleared_n;
     bool by_user; /* a user gave up the data of @cleared; this is logged as an event */
+    /* In place of @node_id, the name of a node that is not in the cluster. Then only @cleared is
+     * used, and slots forget those of its volumes too. */
+    char *left_node FIELD(.since = 12);
 } RECORD(change_storage_mark);
 
 /* Return the name of the row for @key on the node called @node. The caller frees it. */

@@ -106,7 +106,7 @@ static void add_gaps(struct requesting *q, const char *stack)
     for (size_t i = 0; i < n; i++)
         if (gaps[i].is_written && caller_sees(&q->call->caller, gaps[i].stack))
             LIST_ADD(q->reply.skipped) =
-                str_printf("%s of %s is not backed up", gaps[i].what, gaps[i].service);
+                str_printf("%s of %s is not backed up", gaps[i].what, gaps[i].user);
     record_free_list(&offsite_gap_type, gaps, n);
 }
 

@@ -74,7 +74,7 @@ static void describe_content(struct store *store, struct offsite_set_reply *repl
     record_free_list(&offsite_item_type, items, n);
     offsite_gaps_list(store, NULL, &gaps, &n);
     for (size_t i = 0; i < n; i++)
-        LIST_ADD(reply->excluded) = str_printf("%s of %s", gaps[i].what, gaps[i].service);
+        LIST_ADD(reply->excluded) = str_printf("%s of %s", gaps[i].what, gaps[i].user);
     record_free_list(&offsite_gap_type, gaps, n);
 }
 

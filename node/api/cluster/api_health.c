@@ -61,6 +61,7 @@
 #include "node/task/storage/watch_replaced_mounts.h"
 #include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/net/network.h"
+#include "store/storage/cluster_data.h"
 
 enum {
     ANSWER_MS = 500,      /* after their own check of ports */
@@ -435,14 +436,16 @@ static void judge_cluster(struct asking *a, const struct view *view, struct heal
     struct api_call *call = a->call;
     struct daemon *d = call->daemon;
     struct token *tokens = NULL;
+    cleanup_cluster_data struct cluster_data data =
+        is_scoped(&call->caller) ? (struct cluster_data){0} : cluster_data_read(d->store);
     struct diagnose_cluster c = {.now_ms = view->now_ms,
                                  .asked = d->name,
                                  .led = consensus_leader(d->consensus) != 0,
                                  .nodes = view->nodes,
                                  .members = mem_alloc(view->nodes_n, sizeof(*c.members)),
                                  .members_n = view->nodes_n,
-                                 .volumes = view->volumes,
-                                 .volumes_n = is_scoped(&call->caller) ? 0 : view->volumes_n};
+                                 .data = data.entries,
+                                 .data_n = data.entries_n};
     for (size_t i = 0; i < view->nodes_n; i++) {
         const struct answer *answer = answer_of(a, view->nodes[i].id);
         describe_member(d, &view->nodes[i], answer, &c.members[i]);

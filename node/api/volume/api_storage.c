@@ -23,7 +23,7 @@
 #include "runtime/volume/project_files_sync.h"
 #include "runtime/volume/volume.h"
 #include "store/level.h"
-#include "store/storage/locate_task_data.h"
+#include "store/storage/cluster_data.h"
 #include "store/storage/storage.h"
 
 enum {
@@ -327,6 +327,30 @@ static void find_stranded_volume(struct store *store, const char *path, const ch
     record_free_list(&volume_type, volumes, n);
 }
 
+/* Returns false unless @name is data that a global service has left on the former node @node. */
+static bool give_up_left_behind(struct api_call *c, const char *name, char *node)
+{
+    struct daemon *d = c->daemon;
+    if (!d->waiters || !*str_or_empty(node) || store_level(d->store) < STORAGE_MARK_LEFT_NODE_LEVEL)
+        return false;
+    cleanup_cluster_data struct cluster_data all = cluster_data_read(d->store);
+    for (size_t i = 0; i < all.entries_n; i++) {
+        struct data_entry *data = &all.entries[i];
+        if (!data_entry_is_left_behind(data) || !str_equal(data->name, name) ||
+            !str_equal(data->place.node_name, node))
+            continue;
+        const struct change_storage_mark change = {
+            .left_node = node, .cleared = &data->key, .cleared_n = 1, .by_user = true};
+        struct giving_up *g = mem_alloc(1, sizeof(*g));
+        *g = (struct giving_up){.call = c,
+                                .reply = {.name = str_copy(name), .node = str_copy(node)}};
+        propose_request(d->member->propose, &c->caller, CHANGE_STORAGE_MARK, &change, NULL, 0,
+                        PROPOSE_TIMEOUT_MS, on_home_dropped, g);
+        return true;
+    }
+    return false;
+}
+
 void api_volume_start_empty(struct api_call *c, const void *request)
 {
     const struct start_empty_request *r = request;
@@ -338,6 +362,8 @@ void api_volume_start_empty(struct api_call *c, const void *request)
                       name);
         return;
     }
+    if (give_up_left_behind(c, name, r->node))
+        return;
     if (d->waiters)
         store_find(d->store, TABLE_VOLUME, name, &volume);
     /* The same path on a node that is still there comes first. */

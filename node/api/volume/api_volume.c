@@ -278,23 +278,6 @@ static void go(struct work *w)
 
 /* --- what the disk says ----------------------------------------------------------------------- */
 
-static bool ends_in_number(const char *name)
-{
-    const char *dash = strrchr(name, '-');
-    return dash && dash[1] && strspn(dash + 1, "0123456789") == strlen(dash + 1);
-}
-
-/* "t42-0" or "c-web-0": made for one container, by its id. */
-static bool is_anonymous(const char *name)
-{
-    if (!ends_in_number(name))
-        return false;
-    const char *digits = name + 1;
-    size_t n = strspn(digits, "0123456789");
-    return (name[0] == 't' && n > 0 && digits[n] == '-' && strrchr(name, '-') == digits + n) ||
-           str_starts(name, "c-");
-}
-
 /* It has held data here, and that is not there now. */
 static bool is_lost(const struct work *w, char *name)
 {
@@ -357,7 +340,7 @@ static void describe(struct work *w, struct volume_state *v, struct volume_info 
         .size_bytes = v->size_bytes,
         .size_cut = v->size_cut,
         .limit_bytes = k && k->limit_bytes ? k->limit_bytes : v->limit_bytes,
-        .anonymous = is_anonymous(v->name),
+        .anonymous = storage_is_container_volume(v->name),
         .stack = k ? str_copy(k->stack) : NULL,
         .home = k && k->home,
         .created_ms = v->created_ms,
@@ -445,7 +428,8 @@ static void work_create(struct work *w)
 void api_volume_create(struct api_call *c, const void *request)
 {
     const struct volume_request *r = request;
-    if (is_anonymous(str_or_empty(r->volume)) || !volume_name_ok(str_or_empty(r->volume))) {
+    if (storage_is_container_volume(str_or_empty(r->volume)) ||
+        !volume_name_ok(str_or_empty(r->volume))) {
         api_fail_with(c, ERR_INVALID,
                       "invalid volume name '%.140s': use 1 to 128 of a-z, A-Z, 0-9, _ . -; names "
                       "such as t1-0 and c-web-0 are reserved",
@@ -650,7 +634,8 @@ static bool may_prune(const struct work *w, const struct volume_state *v)
         return !slot_volumes_needed(w->slots, v->name) &&
                !slot_volumes_await_recovery(w->slots, v->name) &&
                (w->all || is_superseded(w, v->name));
-    return (is_anonymous(v->name) && !k && !is_old(w, v)) || (w->all && (!k || k->services_n == 0));
+    return (storage_is_container_volume(v->name) && !k && !is_old(w, v)) ||
+           (w->all && (!k || k->services_n == 0));
 }
 
 static void work_prune(struct work *w)

@@ -10,6 +10,7 @@
 #include "node/monitor/status/diagnose_os_image.h"
 #include "store/network/ip_families.h"
 #include "store/replication/replication.h"
+#include "store/storage/cluster_data.h"
 
 #include <stdarg.h>
 
@@ -223,19 +224,25 @@ static void put_duration(int64_t ms, struct buf *out)
         buf_printf(out, "%" PRId64 " days", minutes / (24 * 60));
 }
 
+static bool is_volume_on(const struct data_entry *data, int64_t node_id)
+{
+    const struct node *node = dataset_copy_node(&data->place);
+    return data->kind == DATASET_VOLUME && !data->place.is_unwritten && node && node->id == node_id;
+}
+
 /* "; it holds volumes shop_data, blog_db and 4 more". */
 static void put_volumes(const struct diagnose_cluster *c, int64_t node_id, struct buf *out)
 {
     size_t n = 0, said = 0;
-    for (size_t i = 0; i < c->volumes_n; i++)
-        n += c->volumes[i].home_node_id == node_id && !volume_is_anywhere(&c->volumes[i]);
-    for (size_t i = 0; i < c->volumes_n && said < NAMED_MAX; i++)
-        if (c->volumes[i].home_node_id == node_id && !volume_is_anywhere(&c->volumes[i]))
+    for (size_t i = 0; i < c->data_n; i++)
+        n += is_volume_on(&c->data[i], node_id);
+    for (size_t i = 0; i < c->data_n && said < NAMED_MAX; i++)
+        if (is_volume_on(&c->data[i], node_id))
             buf_printf(out, "%s%s",
                        said++ > 0 ? ", "
                        : n == 1   ? "; it holds volume "
                                   : "; it holds volumes ",
-                       c->volumes[i].name);
+                       c->data[i].name);
     if (n > said)
         buf_printf(out, " and %zu more", n - said);
 }
@@ -308,22 +315,31 @@ static void judge_releases(const struct diagnose_cluster *c, struct health_reply
         }
 }
 
-/* Volumes whose node was removed, or has not joined since a restore. */
-static void judge_restored(const struct diagnose_cluster *c, struct health_reply *to)
+/* Data whose node was removed, or has not joined since a restore. Other data than this makes its
+ * service wait, which diagnose_service() reports. */
+static void judge_departed(const struct data_entry *data, struct health_reply *to)
 {
-    for (size_t i = 0; i < c->volumes_n; i++) {
-        const struct volume *v = &c->volumes[i];
-        if (!*str_or_empty(v->home_name) || replication_has_data(&v->replication) ||
-            v->replication.phase == REPLICATION_UNDECIDED)
-            continue;
+    const struct volume *v = data->volume;
+    const char *node = data->place.node_name;
+    cleanup_free char *advice = NULL;
+    if (data_entry_is_left_behind(data)) {
+        const struct service *user = data->users->service;
+        advice = str_printf("join that node again, or run 'wherry volume abandon --node %s %s'",
+                            node, data->name);
+        diagnose_add(to, REASON_VOLUME_UNAVAILABLE, FINDING_NOTE, "volume", data->name, advice,
+                     "%s.%s had data in it on %s, which was removed or has not joined since a "
+                     "restore",
+                     user->stack, user->name, node);
+    } else if (v && !data->is_per_node && data_entry_has_left(data) &&
+               !replication_has_data(&v->replication) &&
+               v->replication.phase != REPLICATION_UNDECIDED) {
         /* The state does not tell whether the machine was wiped. */
-        cleanup_free char *advice =
-            str_printf("join that node again; if the data is gone and no service needs it, run "
-                       "'wherry volume rm %s'",
-                       v->name);
+        advice = str_printf("join that node again; if the data is gone and no service needs it, "
+                            "run 'wherry volume rm %s'",
+                            v->name);
         diagnose_add(to, REASON_VOLUME_UNAVAILABLE, FINDING_WARNING, "volume", v->name, advice,
                      "its data was on %s, which was removed or has not joined since a restore",
-                     v->home_name);
+                     node);
     }
 }
 
@@ -366,7 +382,8 @@ void diagnose_cluster(const struct diagnose_cluster *c, struct health_reply *to)
         diagnose_os_image(&c->nodes[i], c->now_ms, to);
     }
     judge_releases(c, to);
-    judge_restored(c, to);
+    for (size_t i = 0; i < c->data_n; i++)
+        judge_departed(&c->data[i], to);
     judge_authority(c, to);
     judge_tokens(c, to);
 }

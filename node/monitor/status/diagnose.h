@@ -21,6 +21,7 @@
 #include "node/cluster/member/shape.h"
 #include "scheduler/scheduler.h"
 
+struct data_entry;
 struct network_way;
 
 /* Levels of findings. */
@@ -76,8 +77,8 @@ struct diagnose_cluster {
     const struct node *nodes;      /* the rows … */
     struct health_member *members; /* … and what is known of each, in the same order */
     size_t members_n;
-    const struct volume *volumes;
-    size_t volumes_n;
+    const struct data_entry *data; /* none when the caller may not see it */
+    size_t data_n;
     int64_t ca_until_ms;
     bool ca_changing;
     const struct token *tokens; /* none when the caller may not see them */

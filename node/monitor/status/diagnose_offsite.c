@@ -339,13 +339,14 @@ static void judge_report(const struct offsite_list_reply *report, int64_t now_ms
 static void judge_gaps(struct store *store, const struct caller *caller, struct health_reply *to)
 {
     cleanup_group struct group g = {0};
+    cleanup_group struct group local = {0};
     struct offsite_gap *gaps;
     size_t n;
     offsite_gaps_list(store, NULL, &gaps, &n);
     for (size_t i = 0; i < n; i++) {
-        cleanup_free char *name = str_printf("%s of %s", gaps[i].what, gaps[i].service);
+        cleanup_free char *name = str_printf("%s of %s", gaps[i].what, gaps[i].user);
         if (gaps[i].is_written && caller_sees(caller, gaps[i].stack))
-            group_add(&g, &(struct offsite_job_info){.name = name});
+            group_add(gaps[i].is_local ? &local : &g, &(struct offsite_job_info){.name = name});
     }
     record_free_list(&offsite_gap_type, gaps, n);
     if (g.n > 0)
@@ -355,6 +356,11 @@ static void judge_gaps(struct store *store, const struct caller *caller, struct 
                 ? "back that up with another tool, or set 'backup: false' in its service"
                 : "'wherry backup target set --host-paths on' includes the paths that have a home",
             "not backed up: %s", group_names(&g));
+    if (local.n > 0)
+        diagnose_add(to, REASON_BACKUP_LEFT_OUT, FINDING_NOTE, "backup", "backups",
+                     "to include one with the data that it has, run 'wherry volume create --node "
+                     "NODE VOLUME'",
+                     "not backed up: %s", group_names(&local));
 }
 
 void diagnose_offsite(struct store *store, const struct caller *caller, int64_t now_ms,

@@ -50,18 +50,38 @@ static void delete_mark(struct apply *apply, const char *node, const char *key)
         apply_delete(apply, TABLE_STORAGE_MARK, mark.id);
 }
 
+static void clear_marks(struct apply *apply, const char *node,
+                        const struct change_storage_mark *change)
+{
+    for (size_t i = 0; i < change->cleared_n; i++) {
+        delete_mark(apply, node, change->cleared[i]);
+        if (change->by_user)
+            apply_event(apply, "volume", str_or_empty(change->cleared[i]),
+                        "its data on %s was given up: tasks start without it", node);
+    }
+}
+
+static int forget_left_node(struct apply *apply, const struct change_storage_mark *change,
+                            struct err *err)
+{
+    cleanup_of(node) struct node node = {0};
+    const struct change_slot_forget forget = {
+        .node = change->left_node, .volumes = change->cleared, .volumes_n = change->cleared_n};
+    if (store_find(apply->store, TABLE_NODE, change->left_node, &node) == 0)
+        return err_set(err, ERR_CONFLICT, "node %s has joined in the meantime", node.name);
+    clear_marks(apply, change->left_node, change);
+    return apply_slot_forget(apply, &forget, err);
+}
+
 int apply_storage_mark(struct apply *apply, const struct change_storage_mark *change,
                        struct err *err)
 {
     cleanup_of(node) struct node node = {0};
+    if (*str_or_empty(change->left_node))
+        return forget_left_node(apply, change, err);
     if (apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0)
         return err->code;
-    for (size_t i = 0; i < change->cleared_n; i++) {
-        delete_mark(apply, node.name, change->cleared[i]);
-        if (change->by_user)
-            apply_event(apply, "volume", str_or_empty(change->cleared[i]),
-                        "its data on %s was given up: tasks start without it", node.name);
-    }
+    clear_marks(apply, node.name, change);
     for (size_t i = 0; i < change->held_n; i++) {
         storage_marks_add(apply, node.name, change->held[i]);
         host_paths_on_marked(apply, &node, change->held[i]);

@@ -11,6 +11,7 @@
 #include "node/monitor/status/diagnose_encryption.h"
 #include "node/monitor/status/diagnose_kernel_lacks_drbd.h"
 #include "scheduler/lookup.h"
+#include "store/storage/cluster_data.h"
 #include "store/storage/locate_task_data.h"
 
 #include <setjmp.h>
@@ -195,11 +196,17 @@ static void test_cluster(void **state)
     diagnose_cluster(&f.c, &reply);
     assert_found(&reply, "well", "");
 
-    struct volume volumes[] = {{.name = "a", .home_node_id = 3}, {.name = "b", .home_node_id = 1},
-                               {.name = "c", .home_node_id = 3}, {.name = "d", .home_node_id = 3},
-                               {.name = "e", .home_node_id = 3}, {.name = "f", .home_name = "old"}};
-    f.c.volumes = volumes;
-    f.c.volumes_n = ARRAY_SIZE(volumes);
+    static const struct volume row = {.name = "f"};
+#define VOLUME_ON(volume_name, i)                                                                  \
+    {                                                                                              \
+        .name = (volume_name), .place = {.node = &f.nodes[i], .node_name = f.members[i].name }     \
+    }
+    const struct data_entry data[] = {
+        VOLUME_ON("a", 2), VOLUME_ON("b", 0),
+        VOLUME_ON("c", 2), VOLUME_ON("d", 2),
+        VOLUME_ON("e", 2), {.name = "f", .place.node_name = "old", .volume = &row}};
+    f.c.data = data;
+    f.c.data_n = ARRAY_SIZE(data);
     f.c.strength = (struct shape_strength){.voters = 3, .up = 2, .quorum = 2};
     f.members[1].availability = "drain";
     f.members[1].clock_offset_ms = -3 * day;
