@@ -159,7 +159,7 @@ static char *state_of(const struct cluster_restore_item *item)
         return str_printf("restored%s%s", *node ? " on " : "", node);
     if (*str_or_empty(item->error))
         return str_printf("%s: %s", has_ended(item) ? "failed" : "retrying", item->error);
-    if (str_equal(item->phase, "held") || has_ended(item))
+    if ((str_equal(item->phase, "held") && !item->waits) || has_ended(item))
         return str_copy(has_ended(item) ? "canceled" : "not started");
     if (item->waits)
         return str_copy(item->status);

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "runtime/common/tree_copy.h"
+#include "runtime/volume/annex.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -42,6 +43,15 @@ static int64_t change_time_of(const struct stat *st)
 }
 
 /* --- what it has ------------------------------------------------------------------------------ */
+
+int64_t listing_bytes(const struct listing *listing)
+{
+    int64_t bytes = 0;
+    for (const struct listing_entry *e = listing->entries;
+         e < listing->entries + listing->entries_n; e++)
+        bytes += S_ISREG(e->mode) ? e->stored_bytes / MAX(e->links, 1) : 0;
+    return bytes;
+}
 
 const char *listing_name(const struct listing *listing, const struct listing_entry *entry)
 {
@@ -287,7 +297,8 @@ static bool is_wanted_name(const struct listing_request *request, size_t parent,
     bool is_wanted = parent != 0 || request->only_n == 0;
     for (size_t i = 0; i < request->only_n; i++)
         is_wanted |= str_equal(request->only[i], name);
-    return is_wanted && !str_equal(name, ".") && !str_equal(name, "..");
+    return is_wanted && !str_equal(name, ".") && !str_equal(name, "..") &&
+           !str_equal(name, ANNEXES);
 }
 
 static int check_size(const struct listing_walk *w)

@@ -69,13 +69,16 @@ struct listing_request {
     const struct tree_guard *guard; /* it is asked now and then; may be NULL */
 };
 
-/* Read the tree of @request into a new listing. Sockets are left out, and so are the extended
- * attributes that belong to the node: trusted.* and the SELinux label. Fails with ERR_TOOBIG if the
- * tree is too large or too deep. */
+/* Read the tree of @request into a new listing. Sockets and annexes are left out, and so are the
+ * extended attributes that belong to the node: trusted.* and the SELinux label. Fails with
+ * ERR_TOOBIG if the tree is too large or too deep. */
 int listing_read(const struct listing_request *request, struct listing **ret, struct err *err);
 
 /* Free @listing, which may be NULL. */
 void listing_free(struct listing *listing);
+
+/* Return the room that the contents of the files take, without their holes. */
+int64_t listing_bytes(const struct listing *listing);
 
 /* Return the name of @entry, which is "" for the top. The string is borrowed. */
 const char *listing_name(const struct listing *listing, const struct listing_entry *entry);

@@ -169,12 +169,25 @@ struct restic_entry {
     char *type; /* "file", "dir", "symlink", … */
     int64_t size_bytes;
     int64_t modified_ms;
+    int64_t uid;
+    int64_t gid;
+    int64_t mode; /* as for chmod(2) */
 } RECORD(restic_entry);
 
 /* List the contents of the directory @entry in @snapshot. If @entry is a file, list only that file.
  * "" is the snapshot's top directory. */
 int restic_list(const struct restic *r, const struct restic_snapshot *snapshot, const char *entry,
                 struct restic_entry **ret, size_t *ret_n, struct err *err);
+
+struct restic_size {
+    int64_t bytes;
+    bool may_be_less; /* this version of restic restores the holes of sparse files */
+};
+
+/* Work out how much room @entry of @snapshot takes when it is restored. A missing one takes none.
+ */
+int restic_measure(const struct restic *r, const struct restic_snapshot *snapshot,
+                   const char *entry, struct restic_size *ret, struct err *err);
 
 /* --- maintenance ------------------------------------------------------------------------------ */
 

@@ -13,6 +13,7 @@
 #include "runtime/restic/restic_parent_snapshot.h"
 #include "runtime/restic/restic_snapshot_paths.h"
 #include "runtime/restic/restic_stream.h"
+#include "runtime/volume/annex.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -181,6 +182,8 @@ static void add_selection(struct restic_run *run, const struct restic_backup *ba
 {
     cleanup_free char *path = str_printf("%s/%s", backup->path, backup->sources[0].name);
     cleanup_free char *top = restic_layout_pattern(path);
+    if (!backup->moment)
+        restic_run_add(run, "--exclude=%s/**/" ANNEXES, top);
     if (backup->only_n > 0)
         restic_run_add(run, "--exclude=%s/*", top);
     for (size_t i = 0; i < backup->only_n; i++) {

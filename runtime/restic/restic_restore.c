@@ -23,7 +23,7 @@ static bool on_output(void *arg, const char *line)
 }
 
 static int fetch(const struct restic *r, const char *id, const char *path, const char *part,
-                 struct err *err)
+                 int *ret_part_fd, struct err *err)
 {
     cleanup_free char *pattern = restic_layout_pattern(path);
     cleanup_restic_run struct restic_run run;
@@ -40,9 +40,14 @@ static int fetch(const struct restic *r, const char *id, const char *path, const
     int rv = file_remove_tree(part, err);
     if (rv < 0)
         return rv;
-    if (mkdir(part, 0700) < 0)
+    cleanup_close_fn(ret_part_fd);
+    /* A container may be able to put a link in its place. */
+    *ret_part_fd =
+        mkdir(part, 0700) < 0 ? -1 : open(part, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (*ret_part_fd < 0)
         return err_errno(err, errno, "create %s", part);
-    sandbox_mount(&run.box, part, "/restore", SANDBOX_WRITE);
+    cleanup_free char *pinned = str_printf("/proc/self/fd/%d", *ret_part_fd);
+    sandbox_mount(&run.box, pinned, "/restore", SANDBOX_WRITE);
     run.capabilities = 1U << CAP_CHOWN | 1U << CAP_DAC_OVERRIDE | 1U << CAP_FOWNER |
                        1U << CAP_FSETID | 1U << CAP_MKNOD | 1U << CAP_SETFCAP;
     run.on_output = on_output;
@@ -50,15 +55,14 @@ static int fetch(const struct restic *r, const char *id, const char *path, const
 }
 
 /* What restic wrote is the repository's word, so its links are not followed out of @part. */
-static int move_out(const char *part, const char *path, const char *entry, const char *destination,
-                    struct err *err)
+static int move_out(const char *part, int part_fd, const char *path, const char *entry,
+                    const char *destination, struct err *err)
 {
     cleanup_free char *parent = str_printf("%s", path);
     char *name = strrchr(parent, '/');
     struct stat st;
     check(name);
     *name++ = '\0';
-    cleanup_close int part_fd = open(part, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     cleanup_close int parent_fd =
         open_inside(part_fd, *parent ? parent : "/", O_PATH | O_DIRECTORY);
     /* restic succeeds when nothing matches. */
@@ -79,17 +83,18 @@ int restic_restore(const struct restic *r, const struct restic_snapshot *snapsho
 {
     cleanup_free char *path = restic_layout_path(snapshot, entry, err);
     cleanup_free char *part = str_printf("%s.part", destination);
+    cleanup_close int part_fd = -1;
     struct err cause;
     if (!path)
         return ERR_INVALID;
     if (file_exists(destination))
         return err_set(err, ERR_EXISTS, "cannot restore to %s: it already exists", destination);
-    int rv = fetch(r, snapshot->id, path, part, &cause);
+    int rv = fetch(r, snapshot->id, path, part, &part_fd, &cause);
     /* A prune may have moved the data meanwhile. */
     if (rv < 0 && cause.reason == REASON_BACKUP_DAMAGED)
-        rv = fetch(r, snapshot->id, path, part, &cause);
+        rv = fetch(r, snapshot->id, path, part, &part_fd, &cause);
     rv = rv < 0 ? err_set_from(err, &cause, rv, "%s", cause.msg)
-                : move_out(part, path, entry, destination, err);
+                : move_out(part, part_fd, path, entry, destination, err);
     file_remove_tree(part, &cause);
     return rv;
 }

@@ -7,6 +7,7 @@
 #include "runtime/restic/restic_snapshot_paths.h"
 
 #include <jansson.h>
+#include <sys/stat.h>
 #include <time.h>
 
 enum {
@@ -123,7 +124,7 @@ const char *restic_snapshot_tag(const struct restic_snapshot *snapshot, const ch
     return "";
 }
 
-struct listing {
+struct entry_list {
     const char *path;
     bool is_top;
     bool has_snapshot, has_entry;
@@ -140,9 +141,16 @@ static size_t depth_of(const char *path)
     return depth;
 }
 
+/* @go_mode is an os.FileMode. */
+static int64_t mode_of(int64_t go_mode)
+{
+    return (go_mode & 0777) | (go_mode & 1 << 23 ? S_ISUID : 0) |
+           (go_mode & 1 << 22 ? S_ISGID : 0) | (go_mode & 1 << 20 ? S_ISVTX : 0);
+}
+
 static bool on_node(void *arg, const char *line)
 {
-    struct listing *l = arg;
+    struct entry_list *l = arg;
     json_t *json = json_loads(line, 0, NULL);
     const char *name = text_of(json, "name"), *type = text_of(json, "type");
     size_t depth = depth_of(text_of(json, "path"));
@@ -152,11 +160,14 @@ static bool on_node(void *arg, const char *line)
     l->has_snapshot = l->has_snapshot || *text_of(json, "tree");
     l->has_entry = l->has_entry || is_entry;
     if ((is_child || (is_entry && !str_equal(type, "dir"))) && l->entries_n <= ENTRIES_MAX)
-        LIST_ADD(l->entries) =
-            (struct restic_entry){.name = str_copy(name),
-                                  .type = str_copy(type),
-                                  .size_bytes = json_integer_value(json_object_get(json, "size")),
-                                  .modified_ms = parse_time_ms(text_of(json, "mtime"))};
+        LIST_ADD(l->entries) = (struct restic_entry){
+            .name = str_copy(name),
+            .type = str_copy(type),
+            .size_bytes = json_integer_value(json_object_get(json, "size")),
+            .modified_ms = parse_time_ms(text_of(json, "mtime")),
+            .uid = json_integer_value(json_object_get(json, "uid")),
+            .gid = json_integer_value(json_object_get(json, "gid")),
+            .mode = mode_of(json_integer_value(json_object_get(json, "mode")))};
     json_decref(json);
     return true;
 }
@@ -167,7 +178,7 @@ int restic_list(const struct restic *r, const struct restic_snapshot *snapshot, 
     cleanup_free char *path = restic_layout_path(snapshot, entry, err);
     if (!path)
         return ERR_INVALID;
-    struct listing listing = {.path = path, .is_top = str_equal(path, snapshot->path)};
+    struct entry_list listing = {.path = path, .is_top = str_equal(path, snapshot->path)};
     cleanup_restic_run struct restic_run run;
     restic_run_init(&run, r, RESTIC_READS | RESTIC_BRIEF | RESTIC_STRICT, "ls", "--json",
                     snapshot->id, path, NULL);

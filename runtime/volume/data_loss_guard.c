@@ -163,6 +163,9 @@ static int put_record(const struct runtime *rt, const struct storage_use *use,
         .mount_depth = found->mount_depth,
         .since_ms = same && old.since_ms ? old.since_ms : clock_wall_ms(),
         .boot_id = found->in_memory || use->temporary ? str_copy(rt->boot_id) : NULL};
+    /* A copy that takes the place of the directory has that one's history. */
+    const bool is_new = occasion == ON_ACCEPT || !(same || storage_identity_has_held(rt, &old));
+    record.confirmed_ms = is_new ? clock_wall_ms() : old.confirmed_ms;
     if (same && occasion != ON_ACCEPT) {
         record.backup_ms = old.backup_ms;
         record.backup_modified_ms = old.backup_modified_ms;
@@ -251,6 +254,19 @@ void storage_identity_note_backup(const struct runtime *rt, const char *key, int
     if (modified_ms > 0 && identity_record_load(rt, key, &record)) {
         record.backup_ms = backup_ms;
         record.backup_modified_ms = modified_ms;
+        if (identity_record_save(rt, &record, &err) < 0)
+            log_warn("volume", "cannot record the backup of %s: %s", key, err.msg);
+    }
+    pthread_mutex_unlock(&records_lock);
+}
+
+void storage_identity_confirm(const struct runtime *rt, const char *key, int64_t backup_ms)
+{
+    cleanup_of(identity_record) struct identity_record record = {0};
+    struct err err;
+    pthread_mutex_lock(&records_lock);
+    if (identity_record_load(rt, key, &record) && record.confirmed_ms < backup_ms) {
+        record.confirmed_ms = backup_ms;
         if (identity_record_save(rt, &record, &err) < 0)
             log_warn("volume", "cannot record the backup of %s: %s", key, err.msg);
     }

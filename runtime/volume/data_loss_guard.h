@@ -77,6 +77,10 @@ void storage_identity_set_moved(const struct runtime *rt, const struct storage_u
  * walks the whole directory. A failure is only logged. */
 void storage_identity_note_backup(const struct runtime *rt, const char *key, int64_t backup_ms);
 
+/* Record that the storage @key has been saved in a backup with the time @backup_ms. A failure is
+ * only logged: a restored cluster then asks whether to use this copy. */
+void storage_identity_confirm(const struct runtime *rt, const char *key, int64_t backup_ms);
+
 /* Return the last time at which the storage @key is known to have been current. That is its last
  * change, or a later backup that was recorded, unless its files have gone back in time since. */
 int64_t storage_identity_current_ms(const struct runtime *rt, const char *key);

@@ -28,6 +28,9 @@ struct identity_record {
     char *moved_by;    /* the ID of the cluster that moved the data */
     int64_t backup_ms; /* the time of a project directory's last backup, or 0 */
     int64_t backup_modified_ms; /* its directory_modified_ms() at the end of that backup */
+    /* When this copy last became the cluster's data, or was backed up as that. So it descends from
+     * all backups up to then. 0 for a copy of 0.11.0 that has not been backed up since. */
+    int64_t confirmed_ms;
 } RECORD(identity_record);
 
 /* The directory of the records. The caller frees it. */

@@ -6,6 +6,7 @@
 #include "base/tree/tree_item.h"
 #include "runtime/common/tree_copy.h"
 #include "runtime/common/tree_size.h"
+#include "runtime/volume/annex.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -119,7 +120,7 @@ static int clear_below(int parent, const char *name, int depth, struct err *err)
     for (int i = 0; i < n; i++) {
         cleanup_free struct dirent *e = names[i];
         if (rv < 0 || str_equal(e->d_name, ".") || str_equal(e->d_name, "..") ||
-            unlinkat(fd, e->d_name, 0) == 0)
+            str_equal(e->d_name, ANNEXES) || unlinkat(fd, e->d_name, 0) == 0)
             continue;
         rv = errno == EISDIR ? clear_below(fd, e->d_name, depth + 1, err)
                              : err_errno(err, errno, "remove %.100s", e->d_name);

@@ -8,6 +8,7 @@
 #include "runtime/common/quota.h"
 #include "runtime/common/tree_copy.h"
 #include "runtime/common/tree_size.h"
+#include "runtime/volume/annex.h"
 #include "runtime/volume/replace_around_mounts.h"
 
 #include <dirent.h>
@@ -23,17 +24,21 @@
 #define TOKEN_FILE    "token"
 #define CLEARED_FILE  "cleared" /* an undo has deleted the new contents */
 #define JOURNALS_FILE "journals"
+#define PARENTS_FILE  "parents"
 #define TRASH         "trash"
 
 enum {
     TOKEN_BYTES = 8,
     NAME_SIZE = 64,
     JOURNALS_BYTES_MAX = 4096,
+    PARENTS_BYTES_MAX = 64 << 10,
+    DIRECTORIES_BYTES = 256 << 10, /* that an exchange by renames may need in the volume */
 };
 
 struct sides {
     int dir; /* that has the entry, or whose contents are replaced */
     int work;
+    int store;        /* that has the new and the old files: the work directory, or an annex */
     const char *only; /* the entry's last component; NULL: all */
     char old[NAME_SIZE], new[NAME_SIZE];
 };
@@ -42,6 +47,7 @@ static void sides_close(struct sides *s)
 {
     cleanup_close_fn(&s->dir);
     cleanup_close_fn(&s->work);
+    cleanup_close_fn(&s->store);
 }
 #define cleanup_sides __attribute__((cleanup(sides_close)))
 
@@ -77,7 +83,8 @@ static int move_entries(int from, int to, const char *except, struct err *err)
     }
     for (struct dirent *e; rv == 0 && (errno = 0, e = readdir(list));) {
         const char *name = e->d_name;
-        if (str_equal(name, ".") || str_equal(name, "..") || str_equal(name, except))
+        if (str_equal(name, ".") || str_equal(name, "..") || str_equal(name, except) ||
+            str_equal(name, ANNEXES))
             continue;
         if (to < 0)
             rv = file_remove_at(from, name, err);
@@ -92,11 +99,32 @@ static int move_entries(int from, int to, const char *except, struct err *err)
     return rv < 0 ? rv : sync_dir(from, err);
 }
 
-static int take_owner(int dir, int of, struct err *err)
+/* How a missing parent of the entry is created. */
+struct parent_owner {
+    uint32_t uid, gid, mode;
+};
+
+int volume_exchange_note_parent(const char *work, int64_t uid, int64_t gid, int64_t mode,
+                                struct err *err)
+{
+    const struct parent_owner owner = {(uint32_t)uid, (uint32_t)gid, (uint32_t)mode};
+    cleanup_free char *path = str_printf("%s/" PARENTS_FILE, work);
+    cleanup_buf struct buf owners = BUF_INIT;
+    if (file_exists(path) && file_read(path, PARENTS_BYTES_MAX, &owners, err) < 0)
+        return err->code;
+    buf_append(&owners, &owner, sizeof(owner));
+    return file_write(path, owners.data, owners.len, 0600, err);
+}
+
+static int take_owner(int dir, int above, const struct buf *owners, size_t depth, struct err *err)
 {
     struct stat st;
-    if (fstat(of, &st) < 0 || fchown(dir, st.st_uid, st.st_gid) < 0 ||
-        fchmod(dir, st.st_mode & 07777) < 0)
+    if (fstat(above, &st) < 0)
+        return err_errno(err, errno, "set the owner and mode of a directory");
+    struct parent_owner owner = {st.st_uid, st.st_gid, st.st_mode};
+    if ((depth + 1) * sizeof(owner) <= owners->len)
+        memcpy(&owner, owners->data + depth * sizeof(owner), sizeof(owner));
+    if (fchown(dir, owner.uid, owner.gid) < 0 || fchmod(dir, owner.mode & 07777) < 0)
         return err_errno(err, errno, "set the owner and mode of a directory");
     return 0;
 }
@@ -135,22 +163,26 @@ static int transfer(int from, const char *source, int to, const char *name, bool
 
 /* --- the two sides ---------------------------------------------------------------------------- */
 
-/* Missing parents of an entry are created like the directory above them. */
 static int open_parent(const struct volume_exchange *exchange, struct sides *s, struct err *err)
 {
     cleanup_free char *path = str_copy(exchange->entry);
+    cleanup_free char *noted = str_printf("%s/" PARENTS_FILE, exchange->work);
+    cleanup_buf struct buf owners = BUF_INIT;
+    size_t depth = 0;
+    if (file_exists(noted) && file_read(noted, PARENTS_BYTES_MAX, &owners, err) < 0)
+        return err->code;
     s->dir = open(exchange->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (s->dir < 0)
         return err_errno(err, errno, "open %.150s", exchange->directory);
     char *name = path;
-    for (char *slash; (slash = strchr(name, '/')); name = slash + 1) {
+    for (char *slash; (slash = strchr(name, '/')); name = slash + 1, depth++) {
         *slash = '\0';
         const bool created = mkdirat(s->dir, name, 0700) == 0;
         cleanup_close int above = s->dir;
         s->dir = open_below(above, name);
         if (s->dir < 0)
             return err_errno(err, errno, "open directory %.100s in the volume", name);
-        if (created && take_owner(s->dir, above, err) < 0)
+        if (created && take_owner(s->dir, above, &owners, depth, err) < 0)
             return err->code;
     }
     s->only = *name ? exchange->entry + (name - path) : NULL;
@@ -173,7 +205,12 @@ static int open_sides(const struct volume_exchange *exchange, struct sides *s, s
     snprintf(s->old, sizeof(s->old), ".wherry-restore-%s.old", str_or_empty(token.data));
     snprintf(s->new, sizeof(s->new), ".wherry-restore-%s.new", str_or_empty(token.data));
     s->work = open(exchange->work, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return s->work < 0 ? err_errno(err, errno, "open %.150s", exchange->work) : 0;
+    if (s->work < 0)
+        return err_errno(err, errno, "open %.150s", exchange->work);
+    if (exchange->annex)
+        return (s->store = annex_open(exchange->annex, err)) < 0 ? err->code : 0;
+    s->store = open_below(s->work, ".");
+    return s->store < 0 ? err_errno(err, errno, "open %.150s", exchange->work) : 0;
 }
 
 const char *const *volume_exchange_journals(const char *path)
@@ -193,7 +230,8 @@ const char *const *volume_exchange_journals(const char *path)
 static int move_only(const struct volume_exchange *exchange, const struct sides *s, int old,
                      struct err *err)
 {
-    cleanup_free char *fresh = str_printf("%s/" VOLUME_EXCHANGE_NEW "/%s", exchange->work, s->only);
+    cleanup_free char *fresh =
+        str_printf("/proc/self/fd/%d/" VOLUME_EXCHANGE_NEW "/%s", s->store, s->only);
     cleanup_free char *noted = str_printf("%s/" JOURNALS_FILE, exchange->work);
     cleanup_buf struct buf names = BUF_INIT;
     for (const char *const *suffix = volume_exchange_journals(fresh); *suffix; suffix++)
@@ -209,7 +247,7 @@ static int move_only(const struct volume_exchange *exchange, const struct sides 
 
 static int take_out(const struct volume_exchange *exchange, const struct sides *s, struct err *err)
 {
-    if (!has(s->work, VOLUME_EXCHANGE_NEW))
+    if (!has(s->store, VOLUME_EXCHANGE_NEW))
         return err_set(err, ERR_NOTFOUND,
                        "the downloaded files are gone, so they cannot be restored");
     if (mkdirat(s->dir, s->old, 0700) < 0 && errno != EEXIST)
@@ -221,7 +259,7 @@ static int take_out(const struct volume_exchange *exchange, const struct sides *
         (s->only ? move_only(exchange, s, old, err) : move_entries(s->dir, old, s->old, err)) < 0)
         return err->code;
     /* Renamed files would still count against the volume's size limit. */
-    return transfer(s->dir, s->old, s->work, VOLUME_EXCHANGE_OLD,
+    return transfer(s->dir, s->old, s->store, VOLUME_EXCHANGE_OLD,
                     disk_quota_of(exchange->directory) > 0, err);
 }
 
@@ -248,13 +286,14 @@ static int unpack(const struct sides *s, const char *name, struct err *err)
 
 static int bring_in(const struct sides *s, const char *name, struct err *err)
 {
-    if (has(s->work, name) && !has(s->dir, s->new) &&
-        transfer(s->work, name, s->dir, s->new, false, err) < 0)
+    if (has(s->store, name) && !has(s->dir, s->new) &&
+        transfer(s->store, name, s->dir, s->new, false, err) < 0)
         return err->code;
     /* It has to be gone at once, or a part of it would be brought in again. */
-    if (has(s->work, TRASH) && file_remove_at(s->work, TRASH, err) < 0)
+    if (has(s->store, TRASH) && file_remove_at(s->store, TRASH, err) < 0)
         return err->code;
-    if (has(s->work, name) && (renameat(s->work, name, s->work, TRASH) < 0 || fsync(s->work) < 0))
+    if (has(s->store, name) &&
+        (renameat(s->store, name, s->store, TRASH) < 0 || fsync(s->store) < 0))
         return err_errno(err, errno, "remove the copied files");
     return unpack(s, s->new, err);
 }
@@ -271,7 +310,27 @@ static int check_fits(const char *path, int64_t bytes, const char *what, struct 
     struct statvfs fs;
     if (statvfs(path, &fs) < 0 || fs.f_blocks == 0 || bytes <= (int64_t)(fs.f_bavail * fs.f_frsize))
         return 0;
-    return err_set(err, ERR_NOSPACE, "not enough space in %.130s for the %s files", path, what);
+    return err_set(err, ERR_NOSPACE,
+                   "not enough space in %.130s for the %s files: at least %" PRId64
+                   " MB more is needed",
+                   path, what, ((bytes - (int64_t)(fs.f_bavail * fs.f_frsize)) >> 20) + 1);
+}
+
+/* The top of the disk is asked, because the directory itself would report its quota. */
+static int check_room_for_renames(const struct volume_exchange *exchange, struct err *err)
+{
+    cleanup_free char *top = annex_top(exchange->directory);
+    return check_fits(top, DIRECTORIES_BYTES, "new", err);
+}
+
+/* On a full disk of its own, the old files have to go before anything can be created. They are
+ * copied in any case. */
+static bool must_overwrite(const struct volume_exchange *exchange)
+{
+    struct stat here, there;
+    return !exchange->annex && !*exchange->entry && !volume_exchange_has_begun(exchange->work) &&
+           stat(exchange->directory, &here) == 0 && stat(exchange->work, &there) == 0 &&
+           here.st_dev != there.st_dev && check_room_for_renames(exchange, &(struct err){0}) < 0;
 }
 
 int volume_exchange_check(const struct volume_exchange *exchange, struct err *err)
@@ -283,7 +342,9 @@ int volume_exchange_check(const struct volume_exchange *exchange, struct err *er
     const bool has_mounts = volume_overwrite_is_needed(exchange);
     if (volume_overwrite_check(exchange, &old.bytes, err) < 0)
         return err->code;
-    if (stat(exchange->directory, &here) < 0 || stat(fresh, &there) < 0 ||
+    if (*exchange->entry && check_room_for_renames(exchange, err) < 0)
+        return err->code;
+    if (exchange->annex || stat(exchange->directory, &here) < 0 || stat(fresh, &there) < 0 ||
         (here.st_dev == there.st_dev && !has_mounts && disk_quota_of(exchange->directory) == 0))
         return 0;
     if (lstat(current, &here) == 0 && S_ISREG(here.st_mode))
@@ -297,8 +358,13 @@ int volume_exchange_check(const struct volume_exchange *exchange, struct err *er
 
 int volume_exchange_run(const struct volume_exchange *exchange, struct err *err)
 {
-    cleanup_sides struct sides s = {.dir = -1, .work = -1};
-    if (volume_overwrite_is_needed(exchange))
+    cleanup_sides struct sides s = {.dir = -1, .work = -1, .store = -1};
+    if (exchange->annex && volume_overwrite_is_needed(exchange))
+        return err_set(
+            err, ERR_CONFLICT,
+            "cannot continue the restore, because something was mounted in %.130s since it began",
+            exchange->directory);
+    if (volume_overwrite_is_needed(exchange) || must_overwrite(exchange))
         return volume_overwrite_run(exchange, err);
     if (open_sides(exchange, &s, err) < 0)
         return err->code;
@@ -306,7 +372,7 @@ int volume_exchange_run(const struct volume_exchange *exchange, struct err *err)
         return err_set(err, ERR_CONFLICT, "the restore was undone, so it cannot be continued");
     /* A stack's quota must not stop the exchange or its undo. The next start joins again. */
     disk_project_leave(exchange->directory);
-    if (!has(s.work, VOLUME_EXCHANGE_OLD) && take_out(exchange, &s, err) < 0)
+    if (!has(s.store, VOLUME_EXCHANGE_OLD) && take_out(exchange, &s, err) < 0)
         return err->code;
     if (has(s.dir, s.old) && file_remove_at(s.dir, s.old, err) < 0)
         return err->code;
@@ -331,15 +397,15 @@ static int delete_new(const struct volume_exchange *exchange, const struct sides
 
 int volume_exchange_undo(const struct volume_exchange *exchange, struct err *err)
 {
-    cleanup_sides struct sides s = {.dir = -1, .work = -1};
+    cleanup_sides struct sides s = {.dir = -1, .work = -1, .store = -1};
     cleanup_free char *cleared = str_printf("%s/" CLEARED_FILE, exchange->work);
     if (!volume_exchange_has_begun(exchange->work))
         return 0;
-    if (volume_overwrite_is_needed(exchange))
+    if (!exchange->annex && volume_overwrite_is_needed(exchange))
         return volume_overwrite_undo(exchange, err);
     if (open_sides(exchange, &s, err) < 0)
         return err->code;
-    if (!has(s.work, CLEARED_FILE) && !has(s.work, VOLUME_EXCHANGE_OLD))
+    if (!has(s.work, CLEARED_FILE) && !has(s.store, VOLUME_EXCHANGE_OLD))
         return unpack(&s, s.old, err);
     if (!has(s.work, CLEARED_FILE) &&
         (delete_new(exchange, &s, err) < 0 || file_write(cleared, "", 0, 0600, err) < 0))

@@ -20,6 +20,7 @@
 #define WHERRY_RUNTIME_VOLUME_REPLACE_DIRECTORY_CONTENTS_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct err;
 
@@ -32,7 +33,14 @@ struct volume_exchange {
     /* The relative path of the only entry to replace, or "" to replace everything. WORK/new and
      * WORK/old hold that entry under its base name. */
     const char *entry;
+    /* If set, new/ and old/ are in this annex (annex.h) instead of WORK. */
+    const char *annex;
 };
+
+/* Record in WORK that a missing parent of the entry is to get this owner and mode. Call it for each
+ * parent in turn, from the top. Without it, a parent is created like the directory above it. */
+int volume_exchange_note_parent(const char *work, int64_t uid, int64_t gid, int64_t mode,
+                                struct err *err);
 
 /* Check whether the exchange would fail for lack of space or because of a mount. This changes
  * nothing. Space is checked only once WORK/new exists. */

@@ -9,6 +9,7 @@
 #include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/container/mounts/subpath.h"
 #include "runtime/container/mounts/volume_fill.h"
+#include "runtime/volume/annex.h"
 #include "runtime/volume/check_volumes_disk_mounted.h"
 #include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/old_data.h"
@@ -88,6 +89,9 @@ static int volume_remove_content(struct runtime *rt, const char *name, struct er
         return rv;
     if (!file_exists(path))
         return volume_fill_discard(path, err);
+    cleanup_free char *annex = annex_of_link(path);
+    if (annex && (rv = annex_remove(annex, err)) < 0)
+        return rv;
     /* What is mounted there is not its content. */
     while (umount2(path, UMOUNT_NOFOLLOW) == 0)
         ;
@@ -129,6 +133,9 @@ int volume_open(struct runtime *rt, const char *name, struct err *err)
     cleanup_free char *path = volume_folder(rt, name);
     if (check_name(name, err) < 0 || volume_check_whole(rt, name, err) < 0)
         return err->code;
+    cleanup_free char *annex = annex_of_link(path);
+    if (annex)
+        return annex_open_old(annex, err);
     const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, name,

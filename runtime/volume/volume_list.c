@@ -10,6 +10,7 @@
 #include "runtime/container/container.h"
 #include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/image/image.h"
+#include "runtime/volume/annex.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -99,11 +100,15 @@ int volume_list(struct runtime *rt, const char *name, bool tolerant, struct volu
         const int flags = AT_SYMLINK_NOFOLLOW | AT_STATX_DONT_SYNC;
         struct statx st;
         if (!volume_name_ok(e->d_name) || (name && strcmp(name, e->d_name) != 0) ||
-            statx(dirfd(dir), e->d_name, flags, STATX_TYPE, &st) < 0 || !S_ISDIR(st.stx_mode))
+            statx(dirfd(dir), e->d_name, flags, STATX_TYPE, &st) < 0)
+            continue;
+        cleanup_free char *path = str_printf("%s/%s", parent, e->d_name);
+        cleanup_free char *annex = S_ISLNK(st.stx_mode) ? annex_of_link(path) : NULL;
+        if (!annex && !S_ISDIR(st.stx_mode))
             continue;
         ARRAY_ADD(volumes, n) =
             (struct volume_state){.name = str_copy(e->d_name),
-                                  .path = str_printf("%s/%s", parent, e->d_name),
+                                  .path = steal(&path),
                                   .created_ms = file_born_ms(dirfd(dir), e->d_name)};
     }
     if (dir)
@@ -164,7 +169,9 @@ void volume_measure(struct volume_state *volume, int64_t *entries)
     volume->size_cut = mount_probe(volume->path, NULL) < 0;
     if (volume->size_cut)
         return;
-    int fd = open(volume->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    cleanup_free char *annex = annex_of_link(volume->path);
+    int fd = annex ? annex_open_old(annex, &(struct err){0})
+                   : open(volume->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     volume->limit_bytes = disk_quota_of(volume->path);
     if (fd < 0 || fstat(fd, &st) < 0) {
         if (fd >= 0)

@@ -28,16 +28,31 @@ enum {
     LEAVES_FREE_BYTES = 256 << 20, /* or a twentieth of a small disk */
 };
 
-int volume_check_room(const struct runtime *rt, int64_t bytes, struct err *err)
+int64_t volume_room(const struct runtime *rt)
 {
     cleanup_free char *path = volume_folder(rt, "");
     struct statvfs fs;
+    if (statvfs(path, &fs) < 0)
+        return 0;
+    return (int64_t)(fs.f_bavail * fs.f_frsize) -
+           MIN(LEAVES_FREE_BYTES, (int64_t)(fs.f_blocks * fs.f_frsize / 20));
+}
+
+int volume_take_owner(const char *path, const char *like, struct err *err)
+{
+    struct stat st;
+    if (stat(like, &st) == 0 &&
+        (chown(path, st.st_uid, st.st_gid) < 0 || chmod(path, st.st_mode & 07777) < 0))
+        return err_errno(err, errno, "set the owner and mode of %.130s", path);
+    return 0;
+}
+
+int volume_check_room(const struct runtime *rt, int64_t bytes, struct err *err)
+{
+    cleanup_free char *path = volume_folder(rt, "");
     if (volumes_disk_check(rt, err) < 0)
         return err->code;
-    if (statvfs(path, &fs) < 0)
-        return err_errno(err, errno, "stat %s", path);
-    const int64_t room = (int64_t)(fs.f_bavail * fs.f_frsize) -
-                         MIN(LEAVES_FREE_BYTES, (int64_t)(fs.f_blocks * fs.f_frsize / 20));
+    const int64_t room = volume_room(rt);
     if (bytes <= room)
         return 0;
     return err_set(err, ERR_NOSPACE,
@@ -146,8 +161,8 @@ int volume_replace(struct runtime *rt, const char *name, const char *reason, vol
         return err_set(err, ERR_BUSY, "volume %.130s is already being replaced", name);
     const int64_t limit_bytes = disk_quota_of(path);
     if (file_remove_tree(staged, err) < 0 || file_mkdirs(staged, 0755, err) < 0 ||
-        fill(rt, arg, staged, err) < 0 || check_still_idle(rt, name, err) < 0 ||
-        exchange_files(rt, name, reason, staged, err) < 0) {
+        volume_take_owner(staged, path, err) < 0 || fill(rt, arg, staged, err) < 0 ||
+        check_still_idle(rt, name, err) < 0 || exchange_files(rt, name, reason, staged, err) < 0) {
         file_remove_tree(staged, NULL);
         return err_wrap(err, "volume %.100s was not changed", name);
     }

@@ -15,6 +15,13 @@
 struct err;
 struct runtime;
 
+/* Return how many more bytes of data the disk of the volumes may take. That is negative if the disk
+ * is too full already. */
+int64_t volume_room(const struct runtime *rt);
+
+/* Give the directory @path the owner and mode of the directory @like, if that exists. */
+int volume_take_owner(const char *path, const char *like, struct err *err);
+
 /* Fail with ERR_NOSPACE unless the disk of the volumes has room for @bytes more. */
 int volume_check_room(const struct runtime *rt, int64_t bytes, struct err *err);
 

@@ -395,6 +395,9 @@ struct offsite_restore {
     /* The row is DONE although nothing was restored, because the node still had newer data. */
     bool survived FIELD(.since = 11);
     int64_t live_task FIELD(.since = 11); /* the task with whose live move the volume goes */
+    /* The row stays HELD until a user chooses, because the copy on @node_id has changed without
+     * having seen the backup (store/apply/refound/surviving_data.h). */
+    bool diverged FIELD(.since = 12);
 } RECORD(offsite_restore);
 
 enum offsite_restore_operation {

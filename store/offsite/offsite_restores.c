@@ -396,8 +396,9 @@ bool offsite_restore_waits_for_user(struct store *store, const struct offsite_re
     if (row->phase == RESTORE_LOADING)
         return store_find(store, TABLE_SERVICE, str_or_empty(row->service), &loader) < 0 ||
                !gets_tasks(&loader);
-    return row->phase == RESTORE_FETCHING && row->node_id == 0 &&
-           (lacks_named_node(store, row) || (is_slot(row) && slot_needs_task(store, row)));
+    return row->diverged ||
+           (row->phase == RESTORE_FETCHING && row->node_id == 0 &&
+            (lacks_named_node(store, row) || (is_slot(row) && slot_needs_task(store, row))));
 }
 
 bool offsite_restore_awaits_backup(struct store *store, const struct offsite_restore *row)
@@ -444,6 +445,10 @@ char *offsite_restore_status(struct store *store, const struct offsite_restore *
     cleanup_of(node) struct node node = {0};
     if (!offsite_restore_is_active(row))
         return str_copy(row->phase == RESTORE_DONE ? "done" : "failed");
+    if (row->diverged && store_get(store, TABLE_NODE, row->node_id, &node) == 0)
+        return str_printf("waiting for your choice: the files on %s and the backup both have "
+                          "changes that the other lacks",
+                          node.name);
     if (row->phase == RESTORE_HELD && row->origin != ORIGIN_CONVERSION)
         return str_copy("not started yet");
     if (lacks_named_node(store, row))

@@ -30,6 +30,9 @@ struct found_data {
     char *name;         /* the volume's name on its node, or a written_file_name() */
     char *digest;       /* for a file: the deployed version that was changed */
     int64_t changed_ms; /* when the data was last changed, or was known to be current */
+    /* The copy descends from all backups up to this time (identity_record.confirmed_ms); 0: it has
+     * no history. */
+    int64_t confirmed_ms FIELD(.since = 12);
 } RECORD(found_data);
 
 /* A node reports the data that it has. A long list takes several changes. */

@@ -5,6 +5,7 @@
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/api/backup/restore_api_helpers.h"
+#include "node/backup/restore/restore_disk_steps.h"
 #include "node/cluster/call/elsewhere.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
@@ -15,6 +16,7 @@
 #include "store/offsite/offsite_restore_tests.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/replication/replication.h"
+#include "store/storage/file_volume.h"
 #include "store/storage/volume_operation.h"
 
 enum {
@@ -203,9 +205,23 @@ struct restoring {
     struct backup_search search;
     struct offsite_restore row;
     int64_t node_id;
-    bool files_only, dry_run;
+    struct volume_restore_request request;
+    /* For a dry run: the state with the restore, and what its node checks. */
+    struct store *foreseen;
+    struct restore_work work;
     struct err err;
 };
+
+static void free_restoring(struct restoring *w)
+{
+    backup_search_release(&w->search);
+    record_release(&offsite_restore_type, &w->row);
+    record_release(&volume_restore_request_type, &w->request);
+    record_release(&restore_input_type, &w->work.in);
+    if (w->foreseen)
+        store_free(w->foreseen);
+    free(w);
+}
 
 /* Answer with the error, or with the row as @store has it. */
 static void finish(struct restoring *w, struct store *store)
@@ -224,9 +240,7 @@ static void finish(struct restoring *w, struct store *store)
         restore_call_describe(store, &row, &LIST_ADD(reply.restores));
         api_reply(w->call, &reply);
     }
-    backup_search_release(&w->search);
-    record_release(&offsite_restore_type, &w->row);
-    free(w);
+    free_restoring(w);
 }
 
 static void on_created(void *arg, const struct change_result *result)
@@ -255,6 +269,45 @@ static bool has_loader(struct store *store, const struct offsite_restore *row)
            offsite_restore_is_mounted(row, s.stack, s.name, 0, &s.spec);
 }
 
+static void work_check(void *arg)
+{
+    struct restoring *w = arg;
+    restore_work_check(&w->work, w->search.found, &w->err);
+}
+
+static void done_check(void *arg)
+{
+    struct restoring *w = arg;
+    finish(w, w->foreseen);
+}
+
+/* Only the node that would carry out the restore knows its disks. */
+static void check_on_node(struct restoring *w)
+{
+    struct daemon *d = w->call->daemon;
+    struct restore_input *in = &w->work.in;
+    cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, w->row.destination);
+    cleanup_of(node) struct node node = {0};
+    cleanup_of(restore_place) struct restore_place place = {0};
+    if (w->err.code == 0 && store_find(w->foreseen, TABLE_OFFSITE_RESTORE, name, &in->row) == 0)
+        offsite_restore_place(w->foreseen, &in->row, &place);
+    if (store_get(d->store, TABLE_NODE, place.node_id, &node) < 0 || node.status != NODE_UP) {
+        finish(w, w->foreseen);
+    } else if (call_goes_on(w->call, node.id, &w->request, FORWARD_MS)) {
+        free_restoring(w);
+    } else if (node.id != d->id) {
+        finish(w, w->foreseen);
+    } else {
+        free(in->row.storage);
+        in->row.storage = steal(&place.storage);
+        store_find(w->foreseen, TABLE_VOLUME, str_or_empty(in->row.storage), &in->volume);
+        in->entry = file_volume_entry(w->foreseen, &in->volume);
+        w->work.rt = d->runtime;
+        w->work.restic = &w->search.repository->restic;
+        offsite_jobs_run(d, work_check, done_check, w);
+    }
+}
+
 static void done_search(void *arg)
 {
     struct restoring *w = arg;
@@ -268,21 +321,20 @@ static void done_search(void *arg)
     }
     row->target = str_copy(w->search.repository->target.name);
     offsite_restore_set_snapshot(row, w->search.found);
-    if (w->files_only || *row->entry)
+    if (w->request.files_only || *row->entry)
         free(steal(&row->service));
     if (*str_or_empty(row->service) && !has_loader(d->store, row))
         store_each(d->store, TABLE_SERVICE, choose_loader, row);
     const struct change_offsite_restore change = {
         .operation = RESTORE_OP_CREATE, .node_id = w->node_id, .restores = row, .restores_n = 1};
-    if (!w->dry_run) {
+    if (!w->request.dry_run) {
         propose_change_for(d->member->propose, &w->call->caller, CHANGE_OFFSITE_RESTORE, &change,
                            NULL, PROPOSE_TIMEOUT_MS, on_created, w);
         return;
     }
-    struct store *copy = store_copy(d->store);
-    foresee_apply(copy, daemon_now_ms(d), CHANGE_OFFSITE_RESTORE, &change, &w->err);
-    finish(w, copy);
-    store_free(copy);
+    w->foreseen = store_copy(d->store);
+    foresee_apply(w->foreseen, daemon_now_ms(d), CHANGE_OFFSITE_RESTORE, &change, &w->err);
+    check_on_node(w);
 }
 
 static void work_search(void *arg)
@@ -320,7 +372,8 @@ void api_offsite_restore(struct api_call *c, const void *request)
     if (restore_call_is_forwarded(c, request))
         return;
     struct restoring *w = mem_alloc(1, sizeof(*w));
-    *w = (struct restoring){.call = c, .files_only = r->files_only, .dry_run = r->dry_run};
+    *w = (struct restoring){.call = c};
+    record_copy(&volume_restore_request_type, r, &w->request);
     if (read_request(w, r) < 0)
         finish(w, c->daemon->store);
     else

@@ -202,6 +202,7 @@ static void take_moments(struct claim *claim, struct capture *captures, size_t n
         if (!is_taken[c - captures])
             continue;
         note_pause(c, paused_ms);
+        c->bytes = captures_all(c) ? listing_bytes(moment_listing(c->moment)) : 0;
         if (!c->dump)
             c->time_ms = claim_now_ms(claim) - moment_age_ms(c->moment);
         if (file_remove_tree(dir, &c->err) == 0)
@@ -365,7 +366,8 @@ void capture_copy(struct claim *claim, struct capture *captures, size_t n)
     take_moments(claim, captures, n, is_fresh);
 }
 
-static int save_snapshot(const struct capture *c, enum offsite_method saved_as, struct err *err)
+static int save_snapshot(const struct claim *claim, const struct capture *c,
+                         enum offsite_method saved_as, struct err *err)
 {
     const struct saved_databases *databases = &c->databases;
     const struct offsite_item *item = &c->job->item;
@@ -403,14 +405,18 @@ static int save_snapshot(const struct capture *c, enum offsite_method saved_as, 
         sources[backup.sources_n++] = (struct restic_source){"dump", c->dump};
     if (databases->list)
         sources[backup.sources_n++] = (struct restic_source){SQLITE_LIST_ENTRY, databases->list};
-    return claim_save(c->job, &backup, err);
+    const int rv = claim_save(c->job, &backup, err);
+    /* Even a snapshot that is rejected can be the latest one that a restored cluster finds. */
+    if (c->source.use.key && (rv == 0 || c->job->end.rejected))
+        storage_identity_confirm(claim->daemon->runtime, c->source.use.key, c->time_ms);
+    return rv;
 }
 
 int capture_draft(struct claim *claim, struct capture *c, struct err *err)
 {
     c->time_ms = claim_now_ms(claim);
     moment_begin_draft(c->moment);
-    if (save_snapshot(c, OFFSITE_LIVE, err) < 0)
+    if (save_snapshot(claim, c, OFFSITE_LIVE, err) < 0)
         return err->code;
     moment_end_draft(c->moment);
     c->draft_id = str_copy(c->job->end.run.snapshot);
@@ -438,15 +444,15 @@ static bool is_live(const struct capture *c)
 
 /* The label is given before the files are read, so a flaw that shows then takes another snapshot.
  * That one uploads nothing new. */
-static int save_files(struct capture *c, struct err *err)
+static int save_files(const struct claim *claim, struct capture *c, struct err *err)
 {
     struct offsite_run *run = &c->job->end.run;
-    if (!is_live(c) && save_snapshot(c, c->method, err) < 0)
+    if (!is_live(c) && save_snapshot(claim, c, c->method, err) < 0)
         return err->code;
     if (!is_live(c))
         return 0;
     claim_reject(c->job);
-    if (save_snapshot(c, OFFSITE_LIVE, err) < 0)
+    if (save_snapshot(claim, c, OFFSITE_LIVE, err) < 0)
         return err->code;
     if (c->has_view)
         run->inconsistency = str_copy(moment_flaw(c->moment));
@@ -461,7 +467,7 @@ int capture_upload(struct claim *claim, struct capture *c, struct err *err)
     struct offsite_run *run = &c->job->end.run;
     c->time_ms = c->time_ms ? c->time_ms : claim_now_ms(claim);
     find_databases_at_rest(claim, c);
-    if (saved_databases_list(&c->databases, dir, err) < 0 || save_files(c, err) < 0 ||
+    if (saved_databases_list(&c->databases, dir, err) < 0 || save_files(claim, c, err) < 0 ||
         (!c->copy && verify_source(c, err) < 0))
         return err->code;
     c->is_live = is_live(c);

@@ -7,11 +7,13 @@
 #include "runtime/common/internal.h"
 #include "runtime/common/tree_copy.h"
 #include "runtime/drbd/read_former_copy.h"
+#include "runtime/volume/volume.h"
 #include "runtime/volume/volume_archive.h"
 #include "runtime/volume/volume_replace.h"
 #include "runtime/volume/volume_snapshot.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static bool is_wanted(void *arg, const char *text)
@@ -29,12 +31,27 @@ static bool on_percent(void *arg, int64_t percent)
     return is_wanted(work, "");
 }
 
+struct local_fetch {
+    const struct restore_work *work;
+    bool is_in_annex; /* so it takes no room on the disk of the volumes */
+};
+
 static int ask_copy(const void *arg, bool writes, struct err *err)
 {
-    const struct restore_work *work = arg;
-    if (atomic_load(work->cancel))
+    const struct local_fetch *fetch = arg;
+    if (atomic_load(fetch->work->cancel))
         return err_set(err, ERR_CANCELED, "canceled");
-    return writes ? volume_check_room(work->rt, 0, err) : 0;
+    return writes && !fetch->is_in_annex ? volume_check_room(fetch->work->rt, 0, err) : 0;
+}
+
+static int copy_locally(const struct restore_work *work, const char *from, const char *to,
+                        struct err *err)
+{
+    cleanup_free char *volumes = volume_folder(work->rt, "");
+    struct stat here, there;
+    const struct local_fetch fetch = {work, stat(volumes, &here) == 0 && stat(to, &there) == 0 &&
+                                                here.st_dev != there.st_dev};
+    return tree_copy_path(from, to, &(struct tree_guard){ask_copy, &fetch}, err);
 }
 
 static int open_transfer(struct restore_work *work, const char *path, struct err *err)
@@ -81,7 +98,7 @@ static int fetch_snapshot(struct restore_work *work, const char *path, struct er
     cleanup_free char *from = NULL;
     if (volume_snapshot_path(work->rt, work->in.row.storage, work->in.row.source, &from, err) < 0)
         return err->code;
-    return tree_copy_path(from, path, &(struct tree_guard){ask_copy, work}, err);
+    return copy_locally(work, from, path, err);
 }
 
 static int fetch_old_data(struct restore_work *work, const char *path, struct err *err)
@@ -97,7 +114,7 @@ static int fetch_old_data(struct restore_work *work, const char *path, struct er
     cleanup_free char *from = str_printf("/proc/self/fd/%d", fd);
     if (fd < 0 || volume_check_idle(work->rt, row->source, NULL, false, err) < 0)
         return err->code;
-    return tree_copy_path(from, path, &(struct tree_guard){ask_copy, work}, err);
+    return copy_locally(work, from, path, err);
 }
 
 int restore_origin_fetch(struct restore_work *work, const char *path, struct err *err)

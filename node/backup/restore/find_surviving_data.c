@@ -11,6 +11,7 @@
 #include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/old_data.h"
 #include "runtime/volume/volume.h"
+#include "store/level.h"
 #include "store/offsite/restored_cluster.h"
 #include "store/storage/storage.h"
 
@@ -77,13 +78,16 @@ static void search_directory(struct survey *s, enum found_kind kind, const char 
                              const struct storage_use *use)
 {
     cleanup_free char *path = storage_identity_path(s->rt, use->key);
+    cleanup_of(identity_record) struct identity_record record = {0};
     struct err ignored;
+    identity_record_load(s->rt, use->key, &record);
     if (storage_identity_check(s->rt, use, &ignored) == 0 &&
         !restore_work_is_partial(s->rt, name) && directory_has_data(path, -1))
         LIST_ADD(s->report.found) =
             (struct found_data){.kind = kind,
                                 .name = str_copy(name),
-                                .changed_ms = storage_identity_current_ms(s->rt, use->key)};
+                                .changed_ms = storage_identity_current_ms(s->rt, use->key),
+                                .confirmed_ms = record.confirmed_ms};
 }
 
 static bool is_of_interest(const struct survey *s, const char *name)
@@ -199,6 +203,8 @@ static void send_part(void *arg)
         survey_free(s);
         return;
     }
+    record_lower(&change_data_found_type, &s->report,
+                 store_level(controller_daemon(s->controller)->store));
     const size_t n = MIN(s->report.found_n - s->sent, CHANGE_ITEMS_MAX);
     const struct change_data_found part = {.node_id = controller_daemon(s->controller)->id,
                                            .found = n > 0 ? s->report.found + s->sent : NULL,

@@ -8,10 +8,13 @@
 #include "node/backup/offsite/dump_load.h"
 #include "node/backup/restore/fetch_non_backup_source.h"
 #include "node/backup/restore/keep_database_config.h"
+#include "node/backup/restore/restore_room.h"
 #include "node/backup/state/offsite_image.h"
 #include "node/backup/state/offsite_project_file.h"
 #include "runtime/common/tree_copy.h"
+#include "runtime/common/tree_size.h"
 #include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/volume/annex.h"
 #include "runtime/volume/container_dir_to_volume.h"
 #include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/old_data.h"
@@ -27,7 +30,9 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -39,6 +44,7 @@
 #define ALL       "all"
 #define PRISTINE  "pristine"
 #define SETTINGS  "settings"
+#define ANNEX     "annex"
 #define STARTED   "started"
 
 char *restore_work_name(const struct offsite_restore *row)
@@ -76,13 +82,133 @@ static int mark(const struct restore_work *work, const char *file, const char *t
     return file_write(path, text, strlen(text), 0600, err);
 }
 
+static char *key_of(const struct restore_work *work)
+{
+    if (slot_volume_is_name(str_or_empty(work->in.row.storage)))
+        return str_copy(work->in.row.storage);
+    return work->in.volume.id ? storage_key_of_volume(&work->in.volume)
+                              : storage_key_of_path(work->in.row.storage);
+}
+
+/* The only entry of the destination that is replaced; "": all of it. */
+static const char *replaced_entry(const struct restore_input *in)
+{
+    const bool is_given = *str_or_empty(in->row.entry);
+    return str_or_empty(!is_given && file_volume_is_in_place(&in->volume) ? in->entry
+                                                                          : in->row.entry);
+}
+
+/* --- where the files are ---------------------------------------------------------------------- */
+
+/* Returns NULL if the work directory @dir has the files itself. */
+static char *annex_of(const char *dir)
+{
+    cleanup_free char *noted = str_printf("%s/" ANNEX, dir);
+    cleanup_buf struct buf path = BUF_INIT;
+    return file_read(noted, PATH_MAX, &path, &(struct err){0}) == 0 && path.len > 0
+               ? buf_take(&path)
+               : NULL;
+}
+
+/* A directory that is reached through its descriptor, so that it cannot be replaced by a link. */
+struct pinned {
+    int fd;
+    char path[32];
+};
+
+static void unpin(struct pinned *pinned)
+{
+    cleanup_close_fn(&pinned->fd);
+}
+#define cleanup_pinned __attribute__((cleanup(unpin)))
+
+static int pin(int fd, struct pinned *ret)
+{
+    ret->fd = fd;
+    snprintf(ret->path, sizeof(ret->path), "/proc/self/fd/%d/.", fd);
+    return fd;
+}
+
+/* Open the directory that has new/ and old/ for the work directory @dir. */
+static int open_store(const char *dir, struct pinned *ret, struct err *err)
+{
+    cleanup_free char *annex = annex_of(dir);
+    if (annex)
+        return pin(annex_open(annex, err), ret) < 0 ? err->code : 0;
+    return pin(open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC), ret) < 0
+               ? err_errno(err, errno, "open %s", dir)
+               : 0;
+}
+
+/* Open @name in that directory. It is created with @mode unless that is 0. */
+static int open_in_store(const struct restore_work *work, const char *name, mode_t mode,
+                         struct pinned *ret, struct err *err)
+{
+    cleanup_free char *dir = path_of(work, "");
+    cleanup_pinned struct pinned store = {.fd = -1};
+    if (open_store(dir, &store, err) < 0)
+        return err->code;
+    if (mode != 0 && mkdirat(store.fd, name, mode) == 0 &&
+        (fchmodat(store.fd, name, mode, AT_SYMLINK_NOFOLLOW) < 0 || fsync(store.fd) < 0))
+        return err_errno(err, errno, "create a directory for the new files");
+    if (pin(openat(store.fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC), ret) >= 0)
+        return 0;
+    return mode == 0 && (errno == ENOTDIR || errno == ELOOP)
+               ? err_set(err, ERR_INVALID,
+                         "cannot restore this backup in place, because it is a single file: "
+                         "download it with 'wherry backup get'")
+               : err_errno(err, errno, "open the directory of the new files");
+}
+
+/* Without its annex, whose disk may be unmounted, it cannot be ruled out. */
+static bool has_old_files(const char *dir)
+{
+    cleanup_pinned struct pinned store = {.fd = -1};
+    cleanup_free char *finished = str_printf("%s/" FINISHED, dir);
+    if (open_store(dir, &store, &(struct err){0}) < 0)
+        return volume_exchange_has_begun(dir) && !file_exists(finished);
+    cleanup_free char *old = str_printf("%s/" VOLUME_EXCHANGE_OLD, store.path);
+    return files_count(old, 1) > 0;
+}
+
 /* --- the end ---------------------------------------------------------------------------------- */
 
 static int keep_old(struct runtime *rt, const char *name, struct err *err)
 {
     cleanup_free char *dir = work_dir(rt, name);
     cleanup_free char *old = str_printf("%s/" VOLUME_EXCHANGE_OLD, dir);
-    return files_count(old, 1) > 0 ? volume_adopt_directory(rt, old, name, err) : 0;
+    cleanup_free char *annex = annex_of(dir);
+    cleanup_free char *kept = volume_folder(rt, name);
+    if (!has_old_files(dir))
+        return 0;
+    return annex ? annex_link(annex, kept, err) : volume_adopt_directory(rt, old, name, err);
+}
+
+/* Delete all of the annex but the old files. */
+static int clear_annex(struct runtime *rt, const char *name, struct err *err)
+{
+    cleanup_free char *dir = work_dir(rt, name);
+    cleanup_free char *annex = annex_of(dir);
+    cleanup_free char *kept = volume_folder(rt, name);
+    cleanup_free char *linked = annex_of_link(kept);
+    if (!annex)
+        return 0;
+    if (!str_equal(linked, annex))
+        return has_old_files(dir)
+                   ? err_set(err, ERR_EXISTS, "cannot keep the old files of %.100s as %.100s",
+                             annex, name)
+                   : annex_remove(annex, err);
+    cleanup_close int fd = annex_open(annex, &(struct err){0});
+    struct dirent **names = NULL;
+    const int n = fd < 0 ? 0 : scandirat(fd, ".", &names, NULL, NULL);
+    int rv = 0;
+    for (int i = 0; i < n; i++) {
+        cleanup_free struct dirent *e = names[i];
+        if (rv == 0 && *e->d_name != '.' && !str_equal(e->d_name, VOLUME_EXCHANGE_OLD))
+            rv = file_remove_at(fd, e->d_name, err);
+    }
+    free(names);
+    return rv;
 }
 
 /* Without its mark, a part that is left of it is never taken for a download. */
@@ -92,7 +218,9 @@ static int retire(struct runtime *rt, const char *name, struct err *err)
     cleanup_free char *fetched = str_printf("%s/" FETCHED, dir);
     if (unlink(fetched) == 0 && file_sync_dir(dir, err) < 0)
         return err->code;
-    return keep_old(rt, name, err) < 0 ? err->code : file_remove_tree(dir, err);
+    return keep_old(rt, name, err) < 0 || clear_annex(rt, name, err) < 0
+               ? err->code
+               : file_remove_tree(dir, err);
 }
 
 static int finish(struct restore_work *work, struct err *err)
@@ -100,11 +228,11 @@ static int finish(struct restore_work *work, struct err *err)
     const struct offsite_restore *row = &work->in.row;
     cleanup_free char *name = restore_work_name(row);
     cleanup_free char *kept = volume_folder(work->rt, name);
-    cleanup_free char *old = path_of(work, VOLUME_EXCHANGE_OLD);
+    cleanup_free char *dir = path_of(work, "");
     cleanup_free char *origin = offsite_restore_origin(row);
     const char *entry = str_or_empty(row->entry);
     cleanup_free char *reason = str_printf("%s%sreplaced by %s", entry, *entry ? " " : "", origin);
-    if (file_exists(old) && files_count(old, 1) > 0 &&
+    if (has_old_files(dir) &&
         old_data_note_entry(work->rt, name, row->destination, entry, reason, err) < 0)
         return err->code;
     if (mark(work, FINISHED, "", err) < 0 || keep_old(work->rt, name, err) < 0)
@@ -183,23 +311,53 @@ static int fetch_file(struct restore_work *work, const struct restic_snapshot *s
     return offsite_file_put(work->rt, &work->in.file, dir, err);
 }
 
-/* The only entry of the destination that is replaced; "": all of it. */
-static const char *replaced_entry(const struct restore_input *in)
+static char *destination_of(const struct restore_work *work)
 {
-    const bool is_given = *str_or_empty(in->row.entry);
-    return str_or_empty(!is_given && file_volume_is_in_place(&in->volume) ? in->entry
-                                                                          : in->row.entry);
+    cleanup_free char *key = key_of(work);
+    return storage_identity_path(work->rt, key ?: work->in.row.storage);
+}
+
+/* Parents of @entry that the volume lacks get the owner and mode that they have in the backup. */
+static int note_parents(const struct restore_work *work, const struct restic_snapshot *snapshot,
+                        const char *entry, struct err *err)
+{
+    const char *last = strrchr(entry, '/');
+    cleanup_free char *destination = destination_of(work);
+    cleanup_free char *own = path_of(work, "");
+    cleanup_free char *parent =
+        str_printf("%s/%.*s", destination, last ? (int)(last - entry) : 0, entry);
+    if (file_exists(parent))
+        return 0;
+    for (const char *name = entry, *slash; (slash = strchr(name, '/')); name = slash + 1) {
+        cleanup_free char *above = str_printf("data/%.*s", (int)(name - entry), entry);
+        cleanup_free char *wanted = str_printf("%.*s", (int)(slash - name), name);
+        struct restic_entry *entries;
+        size_t n, i = 0;
+        if (restic_list(work->restic, snapshot, above, &entries, &n, err) < 0)
+            return err->code == ERR_TOOBIG ? (*err = (struct err){0}).code : err->code;
+        while (i < n && !str_equal(entries[i].name, wanted))
+            i++;
+        const int rv = i < n ? volume_exchange_note_parent(own, entries[i].uid, entries[i].gid,
+                                                           entries[i].mode, err)
+                             : 0;
+        record_free_list(&restic_entry_type, entries, n);
+        if (rv < 0 || i == n) /* restic alters a name that is not UTF-8 */
+            return rv;
+    }
+    return 0;
 }
 
 static int fetch_entry(struct restore_work *work, const struct restic_snapshot *snapshot,
                        const char *entry, struct err *err)
 {
     const char *slash = strrchr(entry, '/');
-    cleanup_free char *dir = path_of(work, VOLUME_EXCHANGE_NEW);
+    cleanup_pinned struct pinned dir = {.fd = -1};
+    if (open_in_store(work, VOLUME_EXCHANGE_NEW, 0700, &dir, err) < 0)
+        return err->code;
     cleanup_free char *from = str_printf("data/%s", entry);
-    cleanup_free char *to = str_printf("%s/%s", dir, slash ? slash + 1 : entry);
-    if (file_mkdirs(dir, 0700, err) < 0 ||
-        restic_restore(work->restic, snapshot, from, to, err) < 0)
+    cleanup_free char *to = str_printf("%s/%s", dir.path, slash ? slash + 1 : entry);
+    if (restic_restore(work->restic, snapshot, from, to, err) < 0 ||
+        note_parents(work, snapshot, entry, err) < 0)
         return err->code;
     for (const char *const *suffix = volume_exchange_journals(to); *suffix; suffix++) {
         cleanup_free char *journal = str_printf("%s%s", from, *suffix);
@@ -228,9 +386,8 @@ static char *explain_files_only(const struct restore_work *work, size_t database
 
 /* The command runs on top of the restored files, so another try needs a copy of them. */
 static int fetch_for_command(struct restore_work *work, const struct restic_snapshot *snapshot,
-                             struct err *err)
+                             const char *dir, struct err *err)
 {
-    cleanup_free char *dir = path_of(work, VOLUME_EXCHANGE_NEW);
     cleanup_free char *dump = path_of(work, DUMP);
     cleanup_free char *pristine = path_of(work, PRISTINE);
     work->loads = true;
@@ -240,28 +397,36 @@ static int fetch_for_command(struct restore_work *work, const struct restic_snap
     return mark(work, FETCHED, "", err);
 }
 
+static int fetch_whole(const struct restore_work *work, const struct restic_snapshot *snapshot,
+                       struct err *err)
+{
+    cleanup_free char *own = path_of(work, "");
+    cleanup_pinned struct pinned store = {.fd = -1};
+    if (open_store(own, &store, err) < 0)
+        return err->code;
+    cleanup_free char *to = str_printf("%s/" VOLUME_EXCHANGE_NEW, store.path);
+    return restic_restore(work->restic, snapshot, "data", to, err);
+}
+
 static int fetch_volume(struct restore_work *work, const struct restic_snapshot *snapshot,
                         struct err *err)
 {
-    cleanup_free char *dir = path_of(work, VOLUME_EXCHANGE_NEW);
+    cleanup_pinned struct pinned fresh = {.fd = -1};
+    const char *dir = fresh.path;
     cleanup_free char *dump = path_of(work, DUMP);
     cleanup_free char *settings = path_of(work, SETTINGS);
     cleanup_free char *database = NULL;
     /* Older backups of a single file have the whole directory around it. */
     if ((work->in.entry ? fetch_entry(work, snapshot, work->in.entry, err)
-                        : restic_restore(work->restic, snapshot, "data", dir, err)) < 0)
+                        : fetch_whole(work, snapshot, err)) < 0 ||
+        open_in_store(work, VOLUME_EXCHANGE_NEW, 0, &fresh, err) < 0)
         return err->code;
-    struct stat st;
-    if (lstat(dir, &st) < 0 || !S_ISDIR(st.st_mode))
-        return err_set(err, ERR_INVALID,
-                       "cannot restore this backup in place, because it is a single file: download "
-                       "it with 'wherry backup get'");
     if (!*str_or_empty(work->in.row.service))
         return mark(work, FETCHED, "", err);
     const size_t databases = dump_load_find_databases(dir, &database);
     /* Another try of the command would empty the directory. */
     if (databases != 1 && work->in.loader.is_given && !file_volume_is_in_place(&work->in.volume))
-        return fetch_for_command(work, snapshot, err);
+        return fetch_for_command(work, snapshot, dir, err);
     work->loads = databases == 1 && work->in.loader.load_n > 0 && !work->in.entry;
     if (!work->loads)
         work->note = explain_files_only(work, databases);
@@ -282,7 +447,10 @@ static int create_work_dir(const struct restore_work *work, struct err *err)
     cleanup_free char *top = work_dir(work->rt, "");
     if (retire(work->rt, name, err) < 0 || file_mkdirs(top, 0700, err) < 0 ||
         file_mkdirs(dir, 0700, err) < 0 || file_sync_parent(top, err) < 0)
-        return err->code;
+        return err->code != ERR_NOSPACE
+                   ? err->code
+                   : err_set(err, ERR_NOSPACE,
+                             "not enough space in %.130s: the restore's records need 1 MB", top);
     /* The state forgets the name if the service is removed before the exchange, or before its undo.
      */
     if (file_volume_is_in_place(&work->in.volume) &&
@@ -291,11 +459,53 @@ static int create_work_dir(const struct restore_work *work, struct err *err)
     return file_sync_parent(dir, err);
 }
 
+/* Only a user's directory can have an annex: other mounts come and go with their tasks. A database
+ * would not start on a directory that has one. */
+static int choose_room(const struct restore_work *work, struct restic_size size,
+                       bool *ret_uses_annex, struct err *err)
+{
+    cleanup_free char *key = key_of(work);
+    cleanup_free char *dir = destination_of(work);
+    cleanup_free char *own = path_of(work, "");
+    const struct restore_room room = {
+        .rt = work->rt,
+        .exchange = {.directory = dir, .work = own, .entry = replaced_entry(&work->in)},
+        .bytes = size.bytes,
+        .may_be_less = size.may_be_less,
+        .allows_annex = key && *key == '/',
+        .allows_annex_inside = !*str_or_empty(work->in.row.service)};
+    return restore_room_choose(&room, ret_uses_annex, err);
+}
+
+static int make_room(const struct restore_work *work, struct restic_size size, struct err *err)
+{
+    cleanup_free char *name = restore_work_name(&work->in.row);
+    cleanup_free char *dir = destination_of(work);
+    cleanup_free char *annex = annex_name(dir, name);
+    bool uses_annex;
+    if (choose_room(work, size, &uses_annex, err) < 0 ||
+        (uses_annex && (mark(work, ANNEX, annex, err) < 0 || annex_create(annex, err) < 0)))
+        return err->code;
+    return 0;
+}
+
+static int measure_backup(const struct restore_work *work, const struct restic_snapshot *snapshot,
+                          struct restic_size *ret, struct err *err)
+{
+    const char *entry = *str_or_empty(work->in.row.entry) ? work->in.row.entry : work->in.entry;
+    cleanup_free char *path = str_printf("data/%s", str_or_empty(entry));
+    *ret = (struct restic_size){.bytes = MIN(work->in.row.bytes, INT64_MAX / 4)};
+    return entry || ret->bytes == 0 ? restic_measure(work->restic, snapshot, path, ret, err) : 0;
+}
+
 static int fetch_from(struct restore_work *work, const struct restic_snapshot *snapshot,
                       struct err *err)
 {
     const struct offsite_restore *row = &work->in.row;
-    if (create_work_dir(work, err) < 0)
+    struct restic_size size;
+    if (create_work_dir(work, err) < 0 ||
+        (row->kind == OFFSITE_VOLUME &&
+         (measure_backup(work, snapshot, &size, err) < 0 || make_room(work, size, err) < 0)))
         return err->code;
     work->next = RESTORE_EXCHANGING;
     if (row->kind == OFFSITE_IMAGE)
@@ -341,11 +551,14 @@ static int fetch_backup(struct restore_work *work, struct err *err)
 static int fetch_other_entry(struct restore_work *work, const char *entry, const char *dir,
                              struct err *err)
 {
-    cleanup_free char *all = path_of(work, ALL);
+    cleanup_pinned struct pinned pinned = {.fd = -1};
+    if (open_in_store(work, ALL, 0700, &pinned, err) < 0)
+        return err->code;
+    const char *all = pinned.path;
     const char *slash = strrchr(entry, '/'); /* only old data has such an entry, at its top */
     cleanup_free char *from = str_printf("%s/%s", all, slash ? slash + 1 : entry);
     cleanup_free char *to = str_printf("%s/%s", dir, slash ? slash + 1 : entry);
-    if (file_mkdirs(all, 0700, err) < 0 || restore_origin_fetch(work, all, err) < 0)
+    if (restore_origin_fetch(work, all, err) < 0)
         return err->code;
     if (rename(from, to) < 0)
         return err_errno(err, errno, "get %.80s from %.100s", entry, work->in.row.source);
@@ -358,25 +571,36 @@ static int fetch_other_entry(struct restore_work *work, const char *entry, const
     return file_sync_dir(dir, err);
 }
 
+/* Other origins always use the disk of the volumes, and check its room as they go. */
+static int make_room_for_old_data(const struct restore_work *work, struct err *err)
+{
+    const struct offsite_restore *row = &work->in.row;
+    cleanup_pinned struct pinned source = {.fd = -1};
+    struct tree_size size = {0};
+    if (row->origin != ORIGIN_OLD_DATA || row->from_node_id != row->node_id ||
+        pin(volume_open(work->rt, row->source, &(struct err){0}), &source) < 0)
+        return 0;
+    tree_size_add(source.path, work->cancel, &size);
+    /* Reflinks may take no room, nor does all of a former copy's image. */
+    return make_room(work, (struct restic_size){.bytes = size.bytes, .may_be_less = true}, err);
+}
+
 static int fetch_other(struct restore_work *work, struct err *err)
 {
-    cleanup_free char *dir = path_of(work, VOLUME_EXCHANGE_NEW);
+    cleanup_free char *destination = destination_of(work);
+    cleanup_pinned struct pinned fresh = {.fd = -1};
+    const char *dir = fresh.path;
     work->next = RESTORE_EXCHANGING;
-    if (!*work->transfer && (create_work_dir(work, err) < 0 || file_mkdirs(dir, 0755, err) < 0))
+    if ((!*work->transfer &&
+         (create_work_dir(work, err) < 0 || make_room_for_old_data(work, err) < 0)) ||
+        open_in_store(work, VOLUME_EXCHANGE_NEW, 0755, &fresh, err) < 0 ||
+        (work->in.row.origin == ORIGIN_ARCHIVE && volume_take_owner(dir, destination, err) < 0))
         return err->code;
     const char *entry = replaced_entry(&work->in);
     if ((*entry ? fetch_other_entry(work, entry, dir, err) : restore_origin_fetch(work, dir, err)) <
         0)
         return err->code;
     return work->in.row.origin == ORIGIN_MOVE ? 0 : mark(work, FETCHED, "", err);
-}
-
-static char *key_of(const struct restore_work *work)
-{
-    if (slot_volume_is_name(str_or_empty(work->in.row.storage)))
-        return str_copy(work->in.row.storage);
-    return work->in.volume.id ? storage_key_of_volume(&work->in.volume)
-                              : storage_key_of_path(work->in.row.storage);
 }
 
 /* A volume that returns to a node finds the copy that it left there, which is old data already. */
@@ -413,17 +637,26 @@ static int check_destination(const struct restore_work *work, struct err *err)
     const struct offsite_restore *row = &work->in.row;
     if (row->kind != OFFSITE_VOLUME)
         return 0;
-    cleanup_free char *key = key_of(work);
-    cleanup_free char *dir = storage_identity_path(work->rt, key ?: row->storage);
+    cleanup_free char *dir = destination_of(work);
     cleanup_free char *own = path_of(work, "");
+    cleanup_free char *annex = annex_of(own);
     const struct volume_exchange exchange = {
-        .directory = dir, .work = own, .entry = replaced_entry(&work->in)};
+        .directory = dir, .work = own, .entry = replaced_entry(&work->in), .annex = annex};
     if (check_entry(&work->in, err) < 0 ||
         (row->needs_empty && !returns_to_old_copy(work) &&
          volume_check_empty(work->rt, row->storage, err) < 0) ||
         mount_probe(dir, err) < 0 || volume_check_idle(work->rt, row->storage, dir, true, err) < 0)
         return err->code;
     return volume_exchange_check(&exchange, err);
+}
+
+int restore_work_check(const struct restore_work *work, const struct restic_snapshot *snapshot,
+                       struct err *err)
+{
+    struct restic_size size;
+    if (check_destination(work, err) < 0 || measure_backup(work, snapshot, &size, err) < 0)
+        return err->code;
+    return choose_room(work, size, &(bool){false}, err);
 }
 
 int restore_work_fetch(struct restore_work *work, struct err *err)
@@ -481,9 +714,11 @@ static int exchange_files(struct restore_work *work, const char *dir, struct err
     cleanup_buf struct buf entry = BUF_INIT;
     if (file_exists(noted) && file_read(noted, PATH_MAX, &entry, err) < 0)
         return err->code;
+    cleanup_free char *annex = annex_of(own);
     const struct volume_exchange exchange = {
         .directory = dir,
         .work = own,
+        .annex = annex,
         .entry = str_or_empty(entry.len > 0 ? entry.data : row->entry)};
     /* If the move fails from here on, these files are an old copy like the one that it leaves. */
     if (row->origin == ORIGIN_MOVE &&

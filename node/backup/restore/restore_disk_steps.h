@@ -8,6 +8,7 @@
  * volume in which the old files are kept afterwards. The directory contains:
  *
  *     new/, old/   the fetched files and the replaced files (replace_directory_contents.h)
+ *     annex        the path of the annex that has new/ and old/ instead (restore_room.h)
  *     dump         the database dump
  *     settings/    the database's configuration files (keep_database_config.h)
  *     pristine/    a copy of new/, if the dump is loaded on top of the restored files
@@ -70,6 +71,11 @@ char *restore_work_name(const struct offsite_restore *row);
 /* Get the files from their origin, and check that the exchange can succeed. An image or a project
  * file is also put in place. For a move, each further call copies what has changed. */
 int restore_work_fetch(struct restore_work *work, struct err *err);
+
+/* Fail if restore_work_fetch() would, for lack of room for @snapshot or because the destination
+ * cannot be replaced. This changes nothing. */
+int restore_work_check(const struct restore_work *work, const struct restic_snapshot *snapshot,
+                       struct err *err);
 
 /* Replace the volume's files with the fetched files, or put the old files back if the restore is
  * being undone. If a dump will be loaded, each call also empties the database's directory again or,

@@ -71,6 +71,16 @@ static void judge_active(const struct subject *s)
         say_about(s, false, FINDING_NOTE, advice, "is under way:", status);
 }
 
+static void judge_diverged(const struct subject *s)
+{
+    cleanup_free char *status = offsite_restore_status(s->store, s->row);
+    cleanup_free char *advice =
+        str_printf("run 'wherry volume restore %s --at latest', which keeps the files as old data, "
+                   "or 'wherry volume cancel %s' to go on with them",
+                   s->about, s->about);
+    say_about(s, false, FINDING_WARNING, advice, "is", status);
+}
+
 static void judge_failed(const struct subject *s)
 {
     const struct offsite_restore *row = s->row;
@@ -99,6 +109,8 @@ static void judge(const struct subject *s)
         diagnose_add(s->to, REASON_RESTORING, FINDING_WARNING, "cluster", "",
                      "run 'wherry cluster restore --start' once all nodes have joined",
                      "the restored cluster runs nothing yet");
+    else if (row->diverged)
+        judge_diverged(s);
     else if (row->phase == RESTORE_FAILED && row->origin != ORIGIN_CONVERSION)
         judge_failed(s);
     else if (offsite_restore_is_active(row) && !(row->phase == RESTORE_HELD && s->cluster_is_held))

@@ -310,7 +310,7 @@ static int create(struct apply *apply, const struct offsite_restore *given, int6
     row.name = name;
     row.storage = row.kept = row.reason = row.error = NULL;
     row.node_id = row.percent = row.failures = row.created_index = 0;
-    row.undoing = false;
+    row.undoing = row.diverged = false;
     row.created_ms = apply->now_ms;
     if (is_loading_image(apply, given))
         return 0;
@@ -368,6 +368,8 @@ static bool is_named(const struct change_offsite_restore *change, const char *na
 
 static void release(struct apply *apply, struct offsite_restore *row)
 {
+    if (row->diverged)
+        return;
     row->phase = row->kind == OFFSITE_STATE ? RESTORE_DONE : RESTORE_FETCHING;
     if (row->kind == OFFSITE_STATE)
         restored_globals_stop(apply, row);
@@ -392,6 +394,17 @@ static void release_or_remove(struct apply *apply, const struct change_offsite_r
     record_free_list(&offsite_restore_type, rows, n);
 }
 
+static void keep_diverged_copy(struct apply *apply, struct offsite_restore *row)
+{
+    row->phase = RESTORE_DONE;
+    row->survived = true;
+    row->diverged = false;
+    row->updated_ms = apply->now_ms;
+    apply_put(apply, TABLE_OFFSITE_RESTORE, row);
+    apply_event(apply, "volume", row->destination, "keeps its files instead of the backup");
+    replication_resume(apply, row->destination, &(struct err){0});
+}
+
 static int cancel(struct apply *apply, const struct offsite_restore *given, struct err *err)
 {
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
@@ -401,6 +414,10 @@ static int cancel(struct apply *apply, const struct offsite_restore *given, stru
         !offsite_restore_is_active(&row) || row.kind == OFFSITE_STATE)
         return err_set(err, ERR_NOTFOUND, "%.130s is not being restored",
                        str_or_empty(given->name));
+    if (row.diverged) {
+        keep_diverged_copy(apply, &row);
+        return 0;
+    }
     if (row.fresh && !given->fresh)
         return err_set_reason(err, ERR_CONFLICT, REASON_RESTORING, row.destination,
                               "canceling the restore would leave the volume empty: restore another "
@@ -529,6 +546,7 @@ void offsite_restores_on_deploy(struct apply *apply, const char *stack)
 void offsite_restore_save(struct apply *apply, struct offsite_restore *row)
 {
     row->updated_ms = apply->now_ms;
+    row->diverged &= row->phase == RESTORE_HELD;
     row->undoing &= row->phase == RESTORE_EXCHANGING;
     apply_put(apply, TABLE_OFFSITE_RESTORE, row);
     if (row->kind != OFFSITE_VOLUME)

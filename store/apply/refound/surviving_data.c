@@ -54,13 +54,19 @@ static bool find_restore(const struct decision *d, enum found_kind kind, const c
     return store_find(d->store, TABLE_OFFSITE_RESTORE, name, ret) == 0;
 }
 
+static bool has_missed(const struct candidate *c, const struct offsite_restore *row)
+{
+    return c->data->confirmed_ms != 0 && c->data->confirmed_ms < row->snapshot_ms;
+}
+
+/* A copy that has diverged counts too, because it is where the user's choice takes effect. */
 static bool beats_backup(const struct decision *d, const struct candidate *c, const char *item,
                          bool is_expected)
 {
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
     if (!find_restore(d, c->data->kind, item, &row))
         return is_expected || c->data->changed_ms >= d->state_ms;
-    const bool trusts_disk = is_expected && c->data->kind == FOUND_VOLUME;
+    const bool trusts_disk = is_expected && c->data->kind == FOUND_VOLUME && !has_missed(c, &row);
     return d->survey->wanted && row.phase == RESTORE_HELD &&
            (trusts_disk ? c->disk_ms : c->data->changed_ms) >= row.snapshot_ms;
 }
@@ -74,19 +80,29 @@ static void consider(const struct decision *d, struct choice *choice, const stru
         *choice = (struct choice){.best = c, .is_expected = is_expected, .rank_ms = rank_ms};
 }
 
-static void use(struct decision *d, const struct candidate *c, const char *item)
+/* Returns false if a user has to choose between @c and the backup. */
+static bool use(struct decision *d, const struct candidate *c, const char *item)
 {
     cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    const bool is_held = find_restore(d, c->data->kind, item, &row) && row.phase == RESTORE_HELD;
     name_list_add(&d->settled, item);
-    name_list_add(c->data->kind == FOUND_COPY ? &d->undecided : &d->used, item);
-    apply_event(d->apply, "volume", item, "keeps the data that %s still had", c->node->name);
-    if (!find_restore(d, c->data->kind, item, &row) || row.phase != RESTORE_HELD)
-        return;
-    row.phase = RESTORE_DONE;
-    row.survived = true;
+    row.diverged = is_held && has_missed(c, &row);
+    if (row.diverged) {
+        apply_event(d->apply, "volume", item, "has other changes on %s than in its backup",
+                    c->node->name);
+    } else {
+        name_list_add(c->data->kind == FOUND_COPY ? &d->undecided : &d->used, item);
+        apply_event(d->apply, "volume", item, "keeps the data that %s still had", c->node->name);
+    }
+    if (!is_held)
+        return true;
+    row.fresh |= row.diverged;
+    row.phase = row.diverged ? RESTORE_HELD : RESTORE_DONE;
+    row.survived = !row.diverged;
     row.node_id = c->node->id;
     row.updated_ms = d->apply->now_ms;
     apply_put(d->apply, TABLE_OFFSITE_RESTORE, &row);
+    return !row.diverged;
 }
 
 /* --- named volumes ---------------------------------------------------------------------------- */
@@ -137,8 +153,8 @@ static void settle_volume(struct decision *d, struct volume *volume, const struc
     if (choice->is_expected && volume->files_ms == 0)
         volume->files_ms = former->files_ms;
     apply_put(d->apply, TABLE_VOLUME, volume);
-    use(d, c, volume->name);
-    replication_resume(d->apply, volume->name, &ignored);
+    if (use(d, c, volume->name))
+        replication_resume(d->apply, volume->name, &ignored);
 }
 
 static bool awaits_backup(const struct decision *d, const struct volume *volume)

@@ -9,6 +9,10 @@
  * where the old state expects it is also used if any volume on that node was changed after that
  * backup began.
  *
+ * Times of files do not show a disk that was set back and then used. So each copy records which
+ * backups it descends from. One that has missed the backup is never used in its place. If it has
+ * changed since, the two have "diverged", and its tasks wait until a user chooses.
+ *
  * A project directory that is still on its node stays in use even if the backup wins, which is then
  * restored into it. As a volume, it would leave a stale original for the next deploy to send. A
  * restore to a chosen time makes a survey only to find such directories. Inside store/ only.

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Backups on ext4 without any setting have the files of one moment, or say that they do not.
-# shellcheck disable=SC2016,SC2317
+# shellcheck disable=SC2015,SC2016,SC2317
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/e2e/lib/offsite/jobs.sh
@@ -76,7 +76,7 @@ for line in sys.stdin.buffer:
     print(flush=True)' "$idle/mapped"
     local text
     for text in old new; do
-        echo $text >&"${COPROC[1]}" && read -r <&"${COPROC[0]}" && backs_up "$whole" app_idle && equal "$(saved app_idle data/mapped)" $text || break
+        echo "$text" >&"${COPROC[1]}" && read -r <&"${COPROC[0]}" && backs_up "$whole" app_idle && equal "$(saved app_idle data/mapped)" "$text" || break
     done
     kill "$COPROC_PID" && equal "$(saved app_idle data/mapped)" new
 }

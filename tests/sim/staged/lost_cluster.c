@@ -4,7 +4,9 @@
 
 #include "base/fs/file.h"
 
+#include <fcntl.h>
 #include <glob.h>
+#include <sys/stat.h>
 
 #define RESTORE "restore --from /server/backups --key-file /server/key"
 #define VOLUMES DATA_DIR "/volumes/"
@@ -100,6 +102,49 @@ STAGED_RUN(a_cluster_restore_prefers_a_backup_to_a_disk_from_before_it)
     lose_nodes(1 << N1);
     restore_nodes("");
     expect(lines(succeeds(N1, "restore --start"), "^app_data .* restored on"));
+}
+
+/* n2 gets an image from before the backup, on which shop.db then runs for a while. */
+static void restore_on_diverged_disk(const char *keys)
+{
+    deploy_on_second(keys, "");
+    machine_cut_power(N2);
+    machine_save_disk(N2);
+    machine_start(N2);
+    pass_time(20000);
+    back_up_all();
+    machine_cut_power(N2);
+    machine_roll_back_disk(N2);
+    data_on_lost_cluster();
+    glob_t found;
+    check(glob(machine_path(N2, VOLUMES "[a_]*"), 0, NULL, &found) == 0);
+    cleanup_free char *log = str_printf("%s/log", found.gl_pathv[0]);
+    const struct timespec now = {.tv_sec = (EPOCH_MS + world->now_ms) / 1000};
+    check(file_write_fast(log, "started\n", 8, 0600, NULL) == 0 &&
+          utimensat(AT_FDCWD, log, (struct timespec[]){now, now}, 0) == 0);
+    globfree(&found);
+    lose_nodes(1 << N1);
+    restore_nodes("");
+    expect(lines(exits(1, N1, "restore --start --timeout 30s"), "waiting for your choice"));
+    expect(lines(wherry(N1, "status")->output, "files on n2 and the backup both have changes"));
+    expect(serving("shop.db") == 0);
+}
+
+STAGED_RUN(a_disk_that_has_diverged_from_its_backup_waits_until_the_backup_is_chosen)
+{
+    restore_on_diverged_disk("volumes: ['data:/named']");
+    expect(lines(succeeds(N1, "volume restore app_data --at latest"), "kept in .* on n2"));
+    expect(database_machine() == N2);
+}
+
+STAGED_RUN(a_replica_that_has_diverged_from_its_backup_waits_until_its_files_are_chosen)
+{
+    restore_on_diverged_disk(
+        "volumes: ['/anonymous'], deploy: {placement: {constraints: [node.hostname == n2]}}");
+    data_give_up_all();
+    succeeds(N1, "volume cancel _app.db.1.anonymous-0e5ec90ef36a");
+    expect(database_machine() == N2);
+    expect(file_exists(machine_path(N2, VOLUMES "_app.db.1.anonymous-0e5ec90ef36a/log")));
 }
 
 STAGED_RUN(a_cluster_restore_to_a_chosen_time_replaces_newer_data_and_says_where_that_is)

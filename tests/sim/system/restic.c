@@ -259,11 +259,19 @@ int restic_list(const struct restic *r, const struct restic_snapshot *snapshot, 
     for (int i = 0; i < n; i++) {
         ARRAY_ADD(*ret, *ret_n) =
             (struct restic_entry){.name = str_copy(entries[i]->d_name),
-                                  .type = str_copy(entries[i]->d_type == DT_DIR ? "dir" : "file")};
+                                  .type = str_copy(entries[i]->d_type == DT_DIR ? "dir" : "file"),
+                                  .mode = 0755};
         free(entries[i]);
     }
     free(entries);
     return 0;
+}
+
+int restic_measure(const struct restic *r, const struct restic_snapshot *snapshot,
+                   const char *entry, struct restic_size *ret, struct err *err)
+{
+    *ret = (struct restic_size){.bytes = snapshot->bytes, .may_be_less = strchr(entry, '/')};
+    return reach(r, err);
 }
 
 int restic_forget(const struct restic *r, const char *const *ids, size_t n, struct err *err)
