@@ -65,7 +65,7 @@ node/storage/copies        | this node's copies of replicated volumes           
 node/storage/usage         | what each stack uses here, and its disk quota              | node/task node/cluster/member node/common
 node/network/dns           | the name server for services                               | node/task node/common
 node/task                  | this node's tasks, their containers and their network      | node/storage/transfer node/network/mesh node/image/local node/security/trust node/cluster/member node/cluster/call node/cluster/peers node/common
-node/storage/transfer      | copies a volume from another node                          | node/cluster/peers node/common
+node/storage/transfer      | copies a volume from another node                          | node/cluster/member node/cluster/peers node/common
 node/image/builds          | builds: who has an image, who builds it, and its progress  | node/image/local node/cluster/call node/cluster/peers node/security/auth node/common
 node/network/mesh          | the WireGuard tunnels to other nodes, direct or relayed    | node/cluster/member node/cluster/call node/cluster/peers node/common
 node/image/local           | images: garbage collection, and transfers between nodes    | node/cluster/call node/cluster/peers node/common

@@ -44,7 +44,7 @@ LONG_kernel = $(wildcard $(call scripts,vm/wireguard* vm/sleep* vm/tenants* vm/c
 # Ubuntu 24.04 does not have it.
 CRIU_PACKAGE = $(shell grep -qs CODENAME=noble /etc/os-release || echo criu)
 TEST_PACKAGES += containernetworking-plugins $(CRIU_PACKAGE)
-LONG_backups = $(wildcard tests/e2e/backups/*_long.sh) $(call scripts,e2e/backups/disaster e2e/backups/restore)
+LONG_backups = $(wildcard tests/e2e/backups/*_long.sh) $(call scripts,e2e/backups/disaster e2e/backups/restore fault/fulldisk_data_long)
 TEST_PACKAGES += vde-switch
 LONG_network = $(wildcard tests/e2e/mesh/*_long.sh) tests/e2e/network/probes.sh
 LONG_profiles = $(call scripts,e2e/network/profiles)

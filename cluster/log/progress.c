@@ -5,6 +5,10 @@
 #include "base/digest.h"
 #include "base/fs/file.h"
 
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 enum {
     PROGRESS_VERSION = 1,
     PROGRESS_BYTES_MAX = 256,
@@ -49,10 +53,23 @@ int progress_load(const char *dir, int64_t *ret_index, struct err *err)
     return 0;
 }
 
+/* This needs no new block. It changes a part of one sector and not the size, so it is atomic. */
+static bool overwrite(const char *path, const struct buf *text)
+{
+    cleanup_close int fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+    struct stat st;
+    return fd >= 0 && fstat(fd, &st) == 0 && st.st_size == (off_t)text->len &&
+           pwrite(fd, text->data, text->len, 0) == (ssize_t)text->len && fdatasync(fd) == 0;
+}
+
 int progress_save(const char *dir, int64_t index, struct err *err)
 {
     cleanup_free char *path = str_printf("%s/progress", dir);
     cleanup_buf struct buf text = BUF_INIT;
     encode(index, &text);
-    return file_write(path, text.data, text.len, 0600, err);
+    struct err cause;
+    const int rv = file_write(path, text.data, text.len, 0600, &cause);
+    if (rv == 0 || (rv == ERR_NOSPACE && overwrite(path, &text)))
+        return 0;
+    return err_set_from(err, &cause, rv, "%s", cause.msg);
 }

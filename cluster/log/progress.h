@@ -20,7 +20,7 @@ struct err;
  * unknown version; *@ret_index is untouched then. */
 int progress_load(const char *dir, int64_t *ret_index, struct err *err);
 
-/* Replace DIR/progress. */
+/* Replace DIR/progress. On a full disk it is overwritten instead, if its length stays the same. */
 int progress_save(const char *dir, int64_t index, struct err *err);
 
 #endif

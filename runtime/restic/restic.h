@@ -52,8 +52,11 @@ struct restic {
     const struct offsite_access *access; /* the target's URL and credentials */
     /* The host name that restic writes into its locks, up to 64 bytes. NULL means "wherry". */
     const char *holder;
-    int64_t limit_bytes;         /* bandwidth per second, in each direction; 0: no limit */
-    int64_t stall_ms;            /* time allowed without progress; 0: one to ten minutes */
+    int64_t limit_bytes; /* bandwidth per second, in each direction; 0: no limit */
+    int64_t stall_ms;    /* time allowed without progress; 0: one to ten minutes */
+    /* If this is not 0, a target on this node's own disk must leave it so much room, in the sense
+     * of volume_capture_room(). */
+    int64_t reserve_bytes;
     const atomic_bool *cancel;   /* may be NULL */
     restic_progress_cb progress; /* may be NULL */
     void *arg;
@@ -62,6 +65,13 @@ struct restic {
 /* Return 0 if the programs needed for the target @url are installed. Otherwise the error names the
  * missing package. */
 int restic_check_installed(const char *url, struct err *err);
+
+/* Return true if the target is a directory on the disk of this node's data directory. */
+bool restic_is_on_own_disk(const struct restic *r);
+
+/* Fail with ERR_NOSPACE and REASON_DISK_FULL if the target is on this node's own disk, and has no
+ * room for more backups. restic_backup() checks this before and while it writes. */
+int restic_check_room(const struct restic *r, struct err *err);
 
 /* Delete this node's caches for all targets except the @n targets in @urls. Cheap if there is
  * nothing to delete. */

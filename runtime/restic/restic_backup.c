@@ -211,7 +211,7 @@ static int save(const struct restic *r, struct saving *s, const char *marker_pat
     const struct restic_backup *backup = s->backup;
     cleanup_restic_run struct restic_run run;
     struct err cause;
-    restic_run_init(&run, r, RESTIC_WRITES, "backup", "--json", NULL);
+    restic_run_init(&run, r, RESTIC_GROWS, "backup", "--json", NULL);
     add_arguments(&run, backup);
     sandbox_write(&run.box, marker_path, marker);
     for (size_t i = 0; i < backup->sources_n; i++) {

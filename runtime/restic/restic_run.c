@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
+#include "base/reason.h"
 #include "runtime/restic/restic_cache.h"
 #include "runtime/restic/restic_program.h"
 #include "runtime/restic/restic_repository_access.h"
@@ -181,6 +182,10 @@ int restic_run(struct restic_run *run, struct err *err)
     int rv = offsite_access_check(r->access, err);
     if (rv < 0 || (rv = restic_check_installed(r->access->url, err)) < 0)
         return rv;
+    run->shares_disk =
+        (run->flags & RESTIC_GROWS) && r->reserve_bytes > 0 && restic_is_on_own_disk(r);
+    if (run->shares_disk && (rv = restic_check_own_disk(r, false, err)) < 0)
+        return rv;
     int cache_fd = restic_cache_open(r->rt, r->access->url, err);
     if (cache_fd < 0)
         return cache_fd;
@@ -189,7 +194,11 @@ int restic_run(struct restic_run *run, struct err *err)
     if (rv == 0)
         rv = (starts_ssh ? watch_with_ssh_log : start_and_watch)(run, inside, err);
     restic_cache_close(r->rt, r->access->url, cache_fd);
-    return rv < 0 ? rv : judge(run, err);
+    rv = rv < 0 ? rv : judge(run, err);
+    /* The disk may fill up between two checks. */
+    if (rv == ERR_NOSPACE && run->shares_disk && err->reason != REASON_DISK_FULL)
+        restic_check_own_disk(r, true, err);
+    return rv;
 }
 
 bool restic_is_id(const char *text)

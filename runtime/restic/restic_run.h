@@ -22,6 +22,7 @@ enum restic_run_flags {
     RESTIC_BRIEF = 1 << 3,    /* little is transferred, so the stall timeout is shorter */
     RESTIC_STRICT = 1 << 4,   /* a recognized error fails the run, even with exit status 0 */
     RESTIC_COPIES = 1 << 5,   /* report the number of bytes written as the progress */
+    RESTIC_GROWS = 1 << 6,    /* it adds data, so it ends when restic_check_room() would fail */
 };
 
 /* Receives one line of output, without its terminator. For stderr, return true if the line has been
@@ -44,6 +45,7 @@ struct restic_run {
     restic_line_cb on_error;  /* may be NULL */
     void *arg;
 
+    bool shares_disk; /* it grows a target that is on this node's own disk */
     struct buf out;
     struct restic_errors errors;
     int status; /* its exit status; -1 if it did not exit by itself */
@@ -69,6 +71,10 @@ int restic_run(struct restic_run *run, struct err *err);
 /* Read the output of @pid from @out_fd (may be -1) and @error_fd until the process exits, and reap
  * it. Stops the process if the run is canceled, stalls or keeps failing. Sets run->status. */
 int restic_run_watch(struct restic_run *run, pid_t pid, int out_fd, int error_fd, struct err *err);
+
+/* restic_check_room() for a target that is known to be on this node's own disk. With @is_full, it
+ * always fails. */
+int restic_check_own_disk(const struct restic *r, bool is_full, struct err *err);
 
 /* True if @text has the form of a restic ID: 64 hexadecimal digits. */
 bool restic_is_id(const char *text);

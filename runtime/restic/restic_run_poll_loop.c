@@ -237,6 +237,8 @@ static int check_limits(struct watch *w, struct err *err)
     int64_t now_ms = clock_boot_ms();
     if (run->r->cancel && atomic_load(run->r->cancel))
         return err_set(err, ERR_CANCELED, "canceled");
+    if (run->shares_disk && restic_check_own_disk(run->r, false, err) < 0)
+        return ERR_NOSPACE;
     if (run->out.len > OUTPUT_MAX_BYTES)
         return err_set(err, ERR_TOOBIG, "restic printed more than %d MiB, and was stopped",
                        OUTPUT_MAX_BYTES >> 20);

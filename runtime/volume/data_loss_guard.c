@@ -172,7 +172,8 @@ static int put_record(const struct runtime *rt, const struct storage_use *use,
     }
     if (record_equal(&identity_record_type, &old, &record))
         return 0;
-    return identity_record_save(rt, &record, err);
+    return occasion == ON_ACCEPT ? identity_record_save(rt, &record, err)
+                                 : identity_record_save_or_keep(rt, &record, err);
 }
 
 static int observe(const struct runtime *rt, const struct storage_use *use, enum occasion occasion,
@@ -220,7 +221,7 @@ void storage_identity_expect(const struct runtime *rt, const char *key)
         .key = str_copy(key), .held = true, .since_ms = clock_wall_ms()};
     struct err err;
     pthread_mutex_lock(&records_lock);
-    if (!identity_record_load(rt, key, &old) && identity_record_save(rt, &record, &err) < 0)
+    if (!identity_record_load(rt, key, &old) && identity_record_save_or_keep(rt, &record, &err) < 0)
         log_warn("volume", "cannot record the identity of %s: %s", key, err.msg);
     pthread_mutex_unlock(&records_lock);
 }
@@ -238,7 +239,7 @@ void storage_identity_set_moved(const struct runtime *rt, const struct storage_u
         free(record.moved_by);
         record.moved_to = node ? str_copy(node) : NULL;
         record.moved_by = node ? str_copy(use->cluster) : NULL;
-        if (identity_record_save(rt, &record, &err) < 0)
+        if (identity_record_save_or_keep(rt, &record, &err) < 0)
             log_warn("volume", "cannot record the move of %s: %s", use->key, err.msg);
     }
     pthread_mutex_unlock(&records_lock);
@@ -254,7 +255,7 @@ void storage_identity_note_backup(const struct runtime *rt, const char *key, int
     if (modified_ms > 0 && identity_record_load(rt, key, &record)) {
         record.backup_ms = backup_ms;
         record.backup_modified_ms = modified_ms;
-        if (identity_record_save(rt, &record, &err) < 0)
+        if (identity_record_save_or_keep(rt, &record, &err) < 0)
             log_warn("volume", "cannot record the backup of %s: %s", key, err.msg);
     }
     pthread_mutex_unlock(&records_lock);
@@ -267,7 +268,7 @@ void storage_identity_confirm(const struct runtime *rt, const char *key, int64_t
     pthread_mutex_lock(&records_lock);
     if (identity_record_load(rt, key, &record) && record.confirmed_ms < backup_ms) {
         record.confirmed_ms = backup_ms;
-        if (identity_record_save(rt, &record, &err) < 0)
+        if (identity_record_save_or_keep(rt, &record, &err) < 0)
             log_warn("volume", "cannot record the backup of %s: %s", key, err.msg);
     }
     pthread_mutex_unlock(&records_lock);
@@ -321,6 +322,13 @@ int storage_identity_forget(const struct runtime *rt, const char *key, bool mark
     int rv = (known || marked) && !old.removed ? identity_record_save(rt, &record, err) : 0;
     pthread_mutex_unlock(&records_lock);
     return rv;
+}
+
+void storage_identity_write_missed(const struct runtime *rt)
+{
+    pthread_mutex_lock(&records_lock);
+    identity_record_write_missed(rt);
+    pthread_mutex_unlock(&records_lock);
 }
 
 void storage_identity_purge(const struct runtime *rt, const char *key)

@@ -99,6 +99,10 @@ int storage_identity_set_restoring(const struct runtime *rt, const char *key, bo
 int storage_identity_forget(const struct runtime *rt, const char *key, bool marked,
                             struct err *err);
 
+/* Where a failure is only logged, a record that did not fit on the disk is kept in memory. Write
+ * those records now. */
+void storage_identity_write_missed(const struct runtime *rt);
+
 /* Delete the record that storage_identity_forget() left, unless the key is in use again. */
 void storage_identity_purge(const struct runtime *rt, const char *key);
 

@@ -44,6 +44,21 @@ bool identity_record_load(const struct runtime *rt, const char *key, struct iden
 int identity_record_save(const struct runtime *rt, const struct identity_record *record,
                          struct err *err);
 
+/* Like identity_record_save(), but if the disk is full, @record also counts as "missed": it stays
+ * in memory, where identity_record_load() finds it, until it is written, replaced or deleted. */
+int identity_record_save_or_keep(const struct runtime *rt, const struct identity_record *record,
+                                 struct err *err);
+
+/* Return true if there are missed records. This does not block. */
+bool identity_record_any_missed(void);
+
+/* Try to write the missed records. No record may be saved or deleted meanwhile. */
+void identity_record_write_missed(const struct runtime *rt);
+
+/* When the disk is full, a save calls @release, and tries again if that returns true. Call this
+ * before any thread saves a record. */
+void identity_record_set_reserve(bool (*release)(void));
+
 /* Read a record from the file @path. Returns false if the file is missing or corrupt. */
 bool identity_record_read(const char *path, struct identity_record *ret);
 

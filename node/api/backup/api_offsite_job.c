@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "base/list.h"
 #include "base/reason.h"
+#include "cluster/raft/consensus.h"
 #include "node/api/api.h"
 #include "node/api/daemon_state_for_api.h"
 #include "node/backup/offsite/offsite.h"
@@ -11,6 +12,7 @@
 #include "node/cluster/call/elsewhere.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
+#include "node/cluster/member/space.h"
 #include "node/common/daemon.h"
 #include "node/monitor/status/offsite_report.h"
 #include "store/offsite/offsite_host_paths.h"
@@ -39,11 +41,28 @@ static bool is_named(const char *name, const char *item, const char *stack)
            (str_starts(item, name) && item[strlen(name)] == '@');
 }
 
+/* The state does not say whose disk is full. Such a node does not learn of a request, except that
+ * a leader takes the one for a prune (space.h). */
+static void note_full_disk(struct daemon *d, struct offsite_job_info *job)
+{
+    cleanup_of(node) struct node node = {0};
+    if (job->blocked || store_find(d->store, TABLE_NODE, str_or_empty(job->node), &node) < 0 ||
+        (job->kind == OFFSITE_PRUNE && consensus_leader(d->consensus) == node.id))
+        return;
+    cleanup_free char *lack = space_describe_lack(d, node.id);
+    if (lack)
+        job->blocked = str_printf("the disk of its node %s is full (%s): free space there, or "
+                                  "move a volume to another node",
+                                  node.name, lack);
+}
+
 void api_offsite_list(struct api_call *c, const void *request)
 {
     cleanup_of(offsite_list_reply) struct offsite_list_reply reply = {0};
     (void)request;
     offsite_report(c->daemon->store, &c->caller, daemon_now_ms(c->daemon), &reply);
+    for (size_t i = 0; i < reply.jobs_n; i++)
+        note_full_disk(c->daemon, &reply.jobs[i]);
     api_reply(c, &reply);
 }
 

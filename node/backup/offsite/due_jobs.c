@@ -244,6 +244,16 @@ static bool is_saved_since(const struct survey *s, int64_t index)
     return false;
 }
 
+/* Such a backup leaves data that no snapshot needs, on a disk that the node needs. */
+static bool has_filled_disk_since(const struct survey *s, int64_t index)
+{
+    for (size_t i = 0; i < s->jobs_n; i++)
+        if (s->jobs[i].failed.index > index &&
+            reason_parse(s->jobs[i].failed.reason) == REASON_DISK_FULL)
+            return true;
+    return false;
+}
+
 static int64_t prune_due_ms(const struct survey *s, const struct offsite_job *job)
 {
     const struct offsite_target *target = s->q->target;
@@ -260,6 +270,8 @@ static int64_t prune_due_ms(const struct survey *s, const struct offsite_job *jo
         return NEVER;
     if (job->failures > 0)
         return retry_ms(s, job);
+    if (has_filled_disk_since(s, job->good.index))
+        return 0;
     if (target->rejected_n > 0 && !target->settings.append_only)
         return last_ms + MINUTE_MS;
     return is_saved_since(s, job->good.index) ? last_ms + DAY_MS : NEVER;

@@ -18,11 +18,17 @@
 #include "node/backup/offsite/repository_damage.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
+#include "node/cluster/member/space.h"
 #include "node/common/daemon.h"
 #include "runtime/restic/restic_retention.h"
 #include "store/level.h"
 
+enum {
+    WORK_BYTES = 16 << 20, /* for restic's lock, cache and new index */
+};
+
 enum pruning_stage {
+    PRUNING_MAKING_ROOM,
     PRUNING_CHOOSING,
     PRUNING_ANNOUNCING,
     PRUNING_ANNOUNCED,
@@ -256,9 +262,29 @@ static void leave_chosen(struct claim *claim)
     claim_end(claim->jobs, &(struct err){0});
 }
 
-static void step(struct claim *claim, const struct err *result)
+/* A full node spends its spare space only on a prune that may give it room. */
+static void make_room(struct claim *claim)
+{
+    struct daemon *d = claim->daemon;
+    claim->data = mem_alloc(1, sizeof(struct pruning));
+    if (*claim->target.url == '/' && space_free_bytes(d) < WORK_BYTES)
+        space_allow_stop(d);
+}
+
+static void begin(struct claim *claim)
 {
     struct store *store = claim->daemon->store;
+    struct pruning *p = claim->data;
+    if (space_is_releasing(claim->daemon))
+        return;
+    p->stage = PRUNING_CHOOSING;
+    offsite_items_list(store, &p->items, &p->items_n);
+    store_list(store, TABLE_OFFSITE_JOB, BY_NONE, 0, &p->jobs, &p->jobs_n);
+    claim_run(claim, choose);
+}
+
+static void step(struct claim *claim, const struct err *result)
+{
     struct pruning *p = claim->data;
     struct err err = p && p->refusal.code != 0 ? p->refusal : *result;
     if (claim->jobs->ended || (p && p->stage == PRUNING_ANNOUNCING))
@@ -266,10 +292,10 @@ static void step(struct claim *claim, const struct err *result)
     if (err.code != 0 || (p && p->stage == PRUNING_DELETING) || claim_is_canceled(claim, &err)) {
         claim_end(claim->jobs, &err);
     } else if (!p) {
-        p = claim->data = mem_alloc(1, sizeof(*p));
-        offsite_items_list(store, &p->items, &p->items_n);
-        store_list(store, TABLE_OFFSITE_JOB, BY_NONE, 0, &p->jobs, &p->jobs_n);
-        claim_run(claim, choose);
+        make_room(claim);
+        begin(claim);
+    } else if (p->stage == PRUNING_MAKING_ROOM) {
+        begin(claim);
     } else if (p->stage == PRUNING_CHOOSING) {
         announce(claim);
     } else if (claim->target.settings.append_only) {
@@ -278,6 +304,12 @@ static void step(struct claim *claim, const struct err *result)
         p->stage = PRUNING_DELETING;
         claim_run(claim, delete_chosen);
     }
+}
+
+static void watch(struct claim *claim)
+{
+    if (space_is_short(claim->daemon))
+        space_allow_relief(claim->daemon);
 }
 
 static void release(struct claim *claim)
@@ -290,4 +322,4 @@ static void release(struct claim *claim)
     free(p);
 }
 
-const struct claim_ops prune_ops = {.step = step, .release = release};
+const struct claim_ops prune_ops = {.step = step, .watch = watch, .release = release};

@@ -330,10 +330,13 @@ static int prepare(struct claim *claim, struct err *err)
     }
     for (struct claim_job *job = claim->jobs; job < claim->jobs + claim->jobs_n; job++)
         offsite_job_find(d->store, claim->target.name, job->item.kind, job->item.item, &job->row);
+    /* A full node takes changes only to get room again. */
+    if (claim->ops != &prune_ops && space_check_own(d, err) < 0)
+        return err->code;
     int rv = offsite_repository_open(d, &claim->target, claim->index, &claim->repository, err);
     if (rv < 0)
         return rv;
-    claim->reserve_bytes = 2 * space_needed_bytes(d);
+    claim->reserve_bytes = claim->repository->restic.reserve_bytes = 2 * space_needed_bytes(d);
     lock_holders_read(d->store, claim->repository->cluster, &claim->holders);
     return 0;
 }

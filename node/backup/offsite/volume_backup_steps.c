@@ -264,6 +264,8 @@ static void recall_databases(const struct claim *claim, struct capture *c)
 int capture_inspect(struct claim *claim, struct capture *captures, size_t n, struct err *err)
 {
     bool disturbs = false;
+    if (restic_check_room(&claim->repository->restic, err) < 0)
+        return err->code;
     choose_methods(claim, captures, n);
     /* The check takes a good part of a second, so a freeze or dump is risked once. */
     for (struct capture *c = captures; c < captures + n; c++)

@@ -234,7 +234,7 @@ static void on_forwarded(void *arg, const struct err *err, const struct reply *r
 static int check_here(const struct proposal *q, struct err *err)
 {
     struct daemon *d = q->owner->daemon;
-    if (space_check(d, err) < 0)
+    if (space_check(d, &q->change, err) < 0)
         return err->code;
     if (!caller_is_valid(d->store, &q->caller, daemon_now_ms(d)))
         return err_set(err, ERR_DENIED, "the token was revoked or has expired");
@@ -565,7 +565,7 @@ static int check_leading(struct daemon *d, const struct change *change, struct e
 {
     if (!consensus_is_ready(d->consensus))
         return 0;
-    int rv = space_check(d, err);
+    int rv = space_check(d, change, err);
     if (rv == 0)
         rv = feature_level_check(d, change, err);
     return rv < 0 ? rv : members_check_going(d->member->members, change, err);

@@ -11,6 +11,9 @@
 #include "node/cluster/member/members.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
+#include "runtime/volume/data_loss_guard.h"
+#include "store/change.h"
+#include "store/offsite/offsite_items.h"
 
 #include <sys/statvfs.h>
 
@@ -27,6 +30,7 @@ enum {
     STOP_MIN_BYTES = 4 * MIB,       /* free or set aside: the log keeps three files open */
     PROBE_MS = 2000,                /* in which a task that still fills the disk shows itself, */
     PROBE_USED_BYTES = 3 * MIB / 4, /* by using this much */
+    CATCH_UP_MS = 2000,             /* between two attempts to write the records that were missed */
 };
 
 struct space {
@@ -37,6 +41,8 @@ struct space {
     bool is_short;
     bool stepped;        /* a step of the reserve was released since the disk is full */
     int64_t stop_ms;     /* until when changes are taken although it is; 0: they are not */
+    int64_t relief_ms;   /* the same, for a move or a prune */
+    int64_t catch_up_ms; /* before which no missed records are written */
     int64_t probe_ms;    /* when the spare file is released; 0: it is not, */
     int64_t probe_bytes; /* nor if less than this is free by then */
     int64_t spare_bytes; /* that the spare file was last asked to have */
@@ -85,6 +91,7 @@ static bool is_exhausted(int64_t free_bytes, int64_t available_bytes)
 void space_open(const struct daemon *d)
 {
     reserve_open(d->data_dir);
+    identity_record_set_reserve(reserve_release_step);
     int64_t available_bytes = 0, free_bytes = look(d, &available_bytes);
     if (is_exhausted(free_bytes, available_bytes))
         reserve_release_step();
@@ -151,6 +158,31 @@ static bool has_room_for_stop(const struct space *s)
     return s->available_bytes + reserve_bytes() >= STOP_MIN_BYTES;
 }
 
+/* What is left after that is for a stop. */
+static bool has_room_for_relief(const struct space *s)
+{
+    return s->available_bytes + reserve_bytes() >= RESERVE_LOG_BYTES;
+}
+
+static void work_catch_up(void *arg)
+{
+    storage_identity_write_missed(((struct space *)arg)->daemon->runtime);
+}
+
+static void done_catch_up(void *arg)
+{
+    ((struct space *)arg)->catch_up_ms = clock_boot_ms() + CATCH_UP_MS;
+}
+
+static void catch_up(struct space *s)
+{
+    if (s->available_bytes < RESERVE_STEP_BYTES || clock_boot_ms() < s->catch_up_ms ||
+        !identity_record_any_missed())
+        return;
+    s->catch_up_ms = INT64_MAX;
+    controller_job(s->controller, POOL_GENERAL, work_catch_up, done_catch_up, s);
+}
+
 static void end_probe(struct space *s)
 {
     const struct daemon *d = s->daemon;
@@ -206,9 +238,26 @@ static void step(void *self)
     }
     if (s->stop_ms != 0 && (clock_boot_ms() >= s->stop_ms || !has_room_for_stop(s)))
         s->stop_ms = 0;
+    if (s->relief_ms != 0 && (clock_boot_ms() >= s->relief_ms || !has_room_for_relief(s)))
+        s->relief_ms = 0;
     consensus_set_no_room(d->consensus, space_refuses_changes(d));
     tend_reserve(s, need);
+    catch_up(s);
     hand_on(s);
+}
+
+void space_allow_relief(struct daemon *d)
+{
+    struct space *s = d->member->space;
+    if (!s || d->stopping || !has_room_for_relief(s))
+        return;
+    s->relief_ms = clock_boot_ms() + STOP_MS;
+    consensus_set_no_room(d->consensus, false);
+}
+
+bool space_is_releasing(const struct daemon *d)
+{
+    return !d->stopping && d->member->space && d->member->space->probe_ms != 0;
 }
 
 void space_allow_stop(struct daemon *d)
@@ -242,9 +291,58 @@ void space_start(struct daemon *d)
 
 /* --- saying ----------------------------------------------------------------------------------- */
 
-int space_check(const struct daemon *d, struct err *err)
+static bool brings_relief(const struct daemon *d, const struct change *change)
+{
+    const struct change_volume_move *move = change->body;
+    const struct change_offsite_request *request = change->body;
+    for (size_t i = 0; change->kind == CHANGE_VOLUME_MOVE && i < move->volumes_n; i++) {
+        cleanup_of(volume) struct volume volume = {0};
+        if (store_find(d->store, TABLE_VOLUME, str_or_empty(move->volumes[i]), &volume) == 0 &&
+            volume.home_node_id == d->id)
+            return true;
+    }
+    return change->kind == CHANGE_OFFSITE_REQUEST && request->jobs_n == 1 &&
+           request->jobs->kind == OFFSITE_PRUNE && offsite_coordinator(d->store) == d->id;
+}
+
+/* A full node would never learn of the move that it has to carry out. */
+static int check_destination(const struct daemon *d, const struct change_volume_move *move,
+                             struct err *err)
+{
+    cleanup_of(node) struct node node = {0};
+    cleanup_free char *lack = space_describe_lack(d, move->node_id);
+    if (!lack || store_get(d->store, TABLE_NODE, move->node_id, &node) < 0)
+        return 0;
+    return err_set(err, ERR_NOSPACE, "cannot move a volume to %s, whose disk is full: %s",
+                   node.name, lack);
+}
+
+char *space_describe_lack(const struct daemon *d, int64_t node_id)
+{
+    const struct heartbeat *h = d->member->heartbeat;
+    const bool is_own = node_id == d->id;
+    if (is_own ? !space_is_short(d) : !h || !heartbeat_is_short(h, node_id))
+        return NULL;
+    return str_printf("%" PRId64 " MiB free, at least %" PRId64 " MiB needed",
+                      (is_own ? space_free_bytes(d) : heartbeat_free_bytes(h, node_id)) / MIB,
+                      (needed(d) + SPACE_MORE_BYTES) / MIB);
+}
+
+int space_check_own(const struct daemon *d, struct err *err)
+{
+    cleanup_free char *lack = space_describe_lack(d, d->id);
+    return lack ? err_set(err, ERR_NOSPACE, "the disk of %.40s is full (%.60s has %s)", d->name,
+                          d->data_dir, lack)
+                : 0;
+}
+
+int space_check(struct daemon *d, const struct change *change, struct err *err)
 {
     const struct space *s = d->member->space;
+    if (change->kind == CHANGE_VOLUME_MOVE && check_destination(d, change->body, err) < 0)
+        return err->code;
+    if (space_is_short(d) && brings_relief(d, change))
+        space_allow_relief(d);
     if (!space_refuses_changes(d))
         return 0;
     if (s->transfers < TRANSFERS)
@@ -273,7 +371,7 @@ bool space_is_short(const struct daemon *d)
 
 bool space_refuses_changes(const struct daemon *d)
 {
-    return space_is_short(d) && d->member->space->stop_ms == 0;
+    return space_is_short(d) && d->member->space->stop_ms == 0 && d->member->space->relief_ms == 0;
 }
 
 void space_explain(struct daemon *d, struct buf *out)

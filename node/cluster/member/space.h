@@ -17,6 +17,9 @@
  *    although its disk is full. So a stop works, whichever service it is for.
  *  - If nothing uses up the free space for two seconds, the spare file is released, which is enough
  *    to take changes again.
+ *  - A move of a volume off this node and a prune of backups are how a user gets room, so the node
+ *    takes changes while they last. This is called "relief".
+ *  - The records of volumes (data_loss_record.h) get a step when they need it.
  *
  * Loop thread.
  */
@@ -27,6 +30,7 @@
 #include <stdint.h>
 
 struct buf;
+struct change;
 struct daemon;
 struct err;
 struct space;
@@ -48,12 +52,27 @@ void space_start(struct daemon *d);
 /* Tasks were halted for a stop. Take changes for a short while, even if the disk is full. */
 void space_allow_stop(struct daemon *d);
 
+/* Take changes for the next 30 s, even if the disk is full or becomes so, unless the reserve is
+ * nearly used up. Call this again for as long as the work that needs it goes on. */
+void space_allow_relief(struct daemon *d);
+
+/* Return true while space_allow_stop() has yet to decide whether it releases the spare file. */
+bool space_is_releasing(const struct daemon *d);
+
+/* Fail with ERR_NOSPACE if this node's disk is full. The message names it, and the amounts. */
+int space_check_own(const struct daemon *d, struct err *err);
+
+/* If the disk of @node_id is full, as far as this node knows, return a text such as "0 MiB free, at
+ * least 40 MiB needed", which the caller frees. Otherwise return NULL. */
+char *space_describe_lack(const struct daemon *d, int64_t node_id);
+
 /* Return true while this node takes no entries for its log, because its disk is full. */
 bool space_refuses_changes(const struct daemon *d);
 
-/* May we, who lead, take changes? 0; ERR_BUSY: leadership is being handed on, try again;
- * ERR_NOSPACE: no, and *err names machine, folder, what is free and what is needed. */
-int space_check(const struct daemon *d, struct err *err);
+/* May we, who lead, take @change? 0; ERR_BUSY: leadership is being handed on, try again;
+ * ERR_NOSPACE: no, and *err names the node, what is free and what is needed. A change that begins
+ * this node's relief is taken on a full disk, and a move to a full node never. */
+int space_check(struct daemon *d, const struct change *change, struct err *err);
 
 /* With how many free bytes this member takes changes. */
 int64_t space_needed_bytes(const struct daemon *d);

@@ -6,6 +6,10 @@
 #include "base/time/clock.h"
 #include "base/tree/tree_reader.h"
 #include "cluster/rpc/wire.h"
+#include "node/cluster/member/daemon_state_for_membership.h"
+#include "node/cluster/member/disk_reserve.h"
+#include "node/cluster/member/heartbeat.h"
+#include "node/cluster/member/space.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/common/data_loss_check_input.h"
@@ -30,6 +34,9 @@ enum {
     PIECE_BYTES = 512 << 10,
     PIECE_MS = 1000,
     HELD_POLL_MS = 20,
+    RELIEF_TICK_MS = 5000,
+    HEARD_MS = 1500,      /* in which a heartbeat tells a full node what it has missed */
+    FULL_WAIT_MS = 20000, /* for a full node to get ready for a pass */
     FORGET_MS = 10 * 60 * 1000,
     SOURCES_MAX = 256,
 };
@@ -52,6 +59,10 @@ struct volume_source {
     struct piece_place places[TRANSFER_WINDOW];
     struct err failure;
     bool is_reading;
+    bool is_move;       /* it needs this node to follow the log, also if the disk is full */
+    bool has_stopped;   /* the move has stopped the volume's tasks */
+    bool has_released;  /* space_allow_stop() was called after that */
+    int64_t waiting_ms; /* since when the next pass has waited on a full disk; 0: it does not */
     /* The job's, while it is reading. */
     char *name;
     char *folder; /* the user's directory that serves as the volume, or NULL */
@@ -159,7 +170,9 @@ static int end_last_pass(struct volume_source *s)
     struct runtime *rt = s->daemon->runtime;
     cleanup_free char *reason = str_printf("copied to %s", s->node);
     if (!s->request.is_old_data && s->request.live_move == 0) {
-        if (!s->folder)
+        if (!s->folder &&
+            old_data_note(rt, s->name, s->name, reason, &(struct err){0}) == ERR_NOSPACE &&
+            reserve_release_step())
             old_data_note(rt, s->name, s->name, reason, &(struct err){0});
         if (s->volume.key && !s->entry) /* a file has the key of its whole directory */
             storage_identity_set_moved(rt, &s->volume, s->node);
@@ -249,6 +262,44 @@ static void locate_source(struct volume_source *s)
 
 static void done_piece(void *arg);
 
+/* A full node takes no changes, so it would not learn that it must stop the tasks, nor end them. */
+static void keep_following(struct volume_source *s)
+{
+    space_allow_relief(s->daemon);
+    controller_wake_in(s->controller, RELIEF_TICK_MS);
+    if (!s->has_stopped || s->has_released || !space_is_short(s->daemon))
+        return;
+    s->has_released = true;
+    space_allow_stop(s->daemon);
+}
+
+/* Whether a full node can catch up shows before the first pass, while the tasks still run. */
+static bool is_ready_for_pass(struct volume_source *s, const struct transfer_request *request)
+{
+    struct daemon *d = s->daemon;
+    if (request->operation_id != 0)
+        return s->is_held(d, request->operation_id);
+    return !s->is_move || s->next_piece > 0 || !space_is_short(d) ||
+           (s->waiting_ms != 0 && clock_boot_ms() - s->waiting_ms >= HEARD_MS &&
+            !space_refuses_changes(d) && heartbeat_behind(d->member->heartbeat) == 0);
+}
+
+static void wait_for_pass(struct volume_source *s)
+{
+    struct err full;
+    controller_wake_in(s->controller, HELD_POLL_MS);
+    if (space_check_own(s->daemon, &full) == 0) {
+        s->waiting_ms = 0;
+    } else if (s->waiting_ms == 0) {
+        s->waiting_ms = clock_boot_ms();
+    } else if (clock_boot_ms() - s->waiting_ms >= FULL_WAIT_MS) {
+        err_set(&s->failure, ERR_NOSPACE,
+                "%s, and its reserve is not enough for a move: stop the service that fills it, or "
+                "free space there",
+                full.msg);
+    }
+}
+
 static void step_source(void *self)
 {
     struct volume_source *s = self;
@@ -258,16 +309,20 @@ static void step_source(void *self)
         end_source(s);
         return;
     }
-    controller_wake_in(s->controller, FORGET_MS);
+    s->has_stopped |= request->operation_id != 0;
+    if (s->is_move && s->failure.code == 0)
+        keep_following(s);
+    else
+        controller_wake_in(s->controller, FORGET_MS);
     for (size_t i = 0; i < TRANSFER_WINDOW && s->failure.code != 0; i++)
         answer_place(&s->places[i], &s->failure);
     if (s->is_reading || !place->cb)
         return;
-    if (request->operation_id != 0 && request->pass != s->pass &&
-        !s->is_held(s->daemon, request->operation_id)) {
-        controller_wake_in(s->controller, HELD_POLL_MS);
+    if (request->pass != s->pass && !is_ready_for_pass(s, request)) {
+        wait_for_pass(s);
         return;
     }
+    s->waiting_ms = 0;
     s->request = *request;
     if (request->pass != s->pass)
         locate_source(s);
@@ -324,6 +379,7 @@ static struct volume_source *get_source(struct daemon *d, int64_t from,
                                 .daemon = d,
                                 .node_id = from,
                                 .id = r->id,
+                                .is_move = !r->is_old_data && r->live_move == 0,
                                 .fd = -1,
                                 .files_fd = -1};
     cleanup_of(node) struct node to = {0};

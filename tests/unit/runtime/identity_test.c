@@ -53,6 +53,7 @@ static int teardown(void **state)
 {
     (void)state;
     umount2("disk", MNT_DETACH);
+    umount2("storage", MNT_DETACH);
     return chdir("/") < 0 ? -1 : file_remove_tree(top, NULL);
 }
 
@@ -244,6 +245,69 @@ static void a_long_path_does_not_push_the_way_out_of_the_message(void **state)
     assert_waits("abandon PATH'");
 }
 
+static void fill_disk_of_records(void)
+{
+    if (obstacle_reported() || !may_mount)
+        skip();
+    assert_int_equal(mount("none", "storage", "tmpfs", 0, "size=8k"), 0);
+    start_and_write();
+    make_file("storage/ballast");
+    str_fill(use.cluster, sizeof(use.cluster), "old");
+}
+
+static bool is_move_on_disk(void)
+{
+    struct identity_record *records;
+    size_t n;
+    identity_record_list(&rt, &records, &n);
+    const bool is_there = n == 1 && str_equal(records->moved_to, "n2");
+    record_free_list(&identity_record_type, records, n);
+    return is_there;
+}
+
+static bool remove_ballast(void)
+{
+    return unlink("storage/ballast") == 0;
+}
+
+static void a_record_comes_out_of_the_reserve(void **state)
+{
+    (void)state;
+    fill_disk_of_records();
+    identity_record_set_reserve(remove_ballast);
+    storage_identity_set_moved(&rt, &use, "n2");
+    identity_record_set_reserve(NULL);
+    assert_true(is_move_on_disk());
+}
+
+static void a_missed_record_counts_and_is_written_once_there_is_room(void **state)
+{
+    struct err err;
+    (void)state;
+    fill_disk_of_records();
+    storage_identity_set_moved(&rt, &use, "n2");
+    storage_identity_write_missed(&rt);
+    assert_false(is_move_on_disk());
+    str_fill(use.cluster, sizeof(use.cluster), "restored");
+    assert_int_equal(storage_identity_check(&rt, &use, &err), ERR_CONFLICT);
+    assert_true(remove_ballast());
+    storage_identity_write_missed(&rt);
+    assert_true(is_move_on_disk());
+    assert_false(identity_record_any_missed());
+}
+
+static void a_missed_record_does_not_replace_a_later_one(void **state)
+{
+    struct err err;
+    (void)state;
+    fill_disk_of_records();
+    storage_identity_set_moved(&rt, &use, "n2");
+    assert_true(remove_ballast());
+    assert_int_equal(storage_identity_accept(&rt, path, &err), 0);
+    storage_identity_write_missed(&rt);
+    assert_false(is_move_on_disk());
+}
+
 int main(void)
 {
     may_mount = unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0;
@@ -263,6 +327,9 @@ int main(void)
         TEST(an_unfinished_restore_keeps_containers_waiting),
         TEST(removed_storage_starts_empty_and_leaves_no_record),
         TEST(a_long_path_does_not_push_the_way_out_of_the_message),
+        TEST(a_record_comes_out_of_the_reserve),
+        TEST(a_missed_record_counts_and_is_written_once_there_is_room),
+        TEST(a_missed_record_does_not_replace_a_later_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -221,6 +221,19 @@ static void a_prune_waits_for_running_jobs_and_for_new_backups(void **state)
     assert_string_equal(due(w, 1), "never");
 }
 
+static void a_prune_follows_a_backup_that_has_filled_the_disk(void **state)
+{
+    struct world *w = *state;
+    save_all(w);
+    struct change_offsite_end end = claim(w, 1, OFFSITE_STATE, "");
+    end.run.error = "no room";
+    end.run.reason = "disk_full";
+    must(w, CHANGE_OFFSITE_END, &end);
+    assert_string_equal(due(w, 1), "prune/");
+    run_job(w, 1, OFFSITE_PRUNE, "", "");
+    assert_string_equal(due(w, 1), "+10000");
+}
+
 static void find_damage(struct world *w, int64_t node_id, enum offsite_kind kind)
 {
     struct change_offsite_end end = claim(w, node_id, kind, "");
@@ -296,6 +309,7 @@ int main(void)
         TEST(the_state_is_not_backed_up_while_an_image_is_being_restored),
         TEST(the_drill_runs_on_another_node_soon_and_then_weekly),
         TEST(a_prune_waits_for_running_jobs_and_for_new_backups),
+        TEST(a_prune_follows_a_backup_that_has_filled_the_disk),
         TEST(damage_stops_the_prune_until_a_drill_passes),
         TEST(damage_stops_the_prune_during_an_upgrade_too),
     };

@@ -152,8 +152,9 @@ static int teardown(void **state)
 
 static int room; /* what the disk says */
 
-int space_check(const struct daemon *daemon, struct err *err)
+int space_check(struct daemon *daemon, const struct change *change, struct err *err)
 {
+    (void)change;
     (void)daemon;
     return room ? err_set(err, room, "no room at all") : 0;
 }
