@@ -18,7 +18,7 @@ mkdir -p "$system" "$data" && truncate -s 40M "$LAB_DATA/system.img" && mkfs.ext
 fill() { # fill DIRECTORY
     local size n=0
     mkdir -p "$1/filler"
-    for size in 16M 1M 64k 4k; do while fallocate -l $size "$1/filler/$((n += 1))" 2>/dev/null; do :; done; done
+    for size in 16M 1M 64k 4k; do while fallocate -l "$size" "$1/filler/$((n += 1))" 2>/dev/null; do :; done; done
     sync -f "$1"
 }
 unfill() { rm -rf "$system/.filler" "$data/filler" && sync -f "$data"; }
@@ -53,7 +53,7 @@ try() { # try OPERATION FULL-DISKS OUTCOME
     else
         says "not enough space.*[0-9]+ MB" "op_$1" && says "$data|$system" "op_$1" && equal "$(run_of)" "$run" && has_files 40M current
     fi || status=1
-    unfill && drop_old_data && return $status
+    unfill && drop_old_data && return "$status"
 }
 
 deploy_on() { # deploy_on DIRECTORY
