@@ -89,11 +89,6 @@ bool reason_is_failed_start(int reason)
            reason == REASON_START_FAILED;
 }
 
-bool reason_is_missing_storage(int reason)
-{
-    return reason == REASON_STORAGE_MISSING || reason == REASON_STORAGE_MOVED;
-}
-
 bool reason_is_missing_command(int reason)
 {
     return reason == REASON_COMMAND_NOT_FOUND || reason == REASON_START_FILE_MISSING;

@@ -142,7 +142,6 @@ struct err;
     X(LEFT_STOPPED, "left_stopped")                                                                \
     X(STOPPED, "stopped")                                                                          \
     X(STORAGE_MISSING, "storage_missing")                                                          \
-    X(STORAGE_MOVED, "storage_moved")                                                              \
     X(DEVICE_UNAVAILABLE, "device_unavailable")                                                    \
     X(STORAGE_REPLACED, "storage_replaced")                                                        \
     X(WAITING_FOR_LEASE, "waiting_for_lease")                                                      \
@@ -320,9 +319,6 @@ int reason_of_failed_start(const struct err *err);
 
 /* Return true if @reason is one that reason_of_failed_start() can return. */
 bool reason_is_failed_start(int reason);
-
-/* Return true if @reason says that a task's node does not have the current data of its storage. */
-bool reason_is_missing_storage(int reason);
 
 /* True when a command that failed to start for @reason gets exit status 127 rather than 126. */
 bool reason_is_missing_command(int reason);

@@ -143,7 +143,7 @@ static int judge(const struct acting *w, const struct service *s, const struct t
                    ? err_set_reason(err, ERR_FAILED, reason, NULL, "%s", message)
                    : 0;
     bool failed = t->attempts > 0 && (t->run == 0 || t->ready);
-    if (makes && t->state == TASK_WAITING && (failed || reason_is_missing_storage(reason)))
+    if (makes && t->state == TASK_WAITING && (failed || reason == REASON_STORAGE_MISSING))
         return err_set_reason(err, ERR_FAILED, reason, NULL, "on %s: %s", str_or_empty(node.name),
                               message);
     if (starts(w))

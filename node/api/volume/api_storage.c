@@ -206,7 +206,7 @@ static bool waits_for(struct daemon *d, const struct task *task, const char *key
 {
     cleanup_of(spec) struct spec spec = {0};
     return task->state == TASK_WAITING &&
-           reason_is_missing_storage(legacy_task_reason(task->reason, task->message)) &&
+           legacy_task_reason(task->reason, task->message) == REASON_STORAGE_MISSING &&
            store_task_spec(d->store, task, &spec) == 0 && mounts_key(d, &spec, key);
 }
 

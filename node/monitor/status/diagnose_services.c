@@ -281,10 +281,9 @@ static bool has_paused_rollout(const struct looked *l)
 /* Causes that have a remedy of their own keep their reason. */
 static int finding_reason(int cause)
 {
-    if (reason_is_missing_storage(cause))
-        return REASON_STORAGE_MISSING;
     return cause == REASON_PORT_NOT_LISTENING || cause == REASON_NETWORK_DISABLED ||
-                   cause == REASON_VOLUME_UNAVAILABLE || cause == REASON_STORAGE_REPLACED
+                   cause == REASON_STORAGE_MISSING || cause == REASON_VOLUME_UNAVAILABLE ||
+                   cause == REASON_STORAGE_REPLACED
                ? cause
                : REASON_TASKS_FAILING;
 }

@@ -72,7 +72,7 @@ static bool waits_for_storage(const struct task *task)
 {
     const int reason = legacy_task_reason(task->reason, task->message);
     return task->state == TASK_WAITING && !task->ready &&
-           (reason_is_missing_storage(reason) || reason == REASON_VOLUME_UNAVAILABLE);
+           (reason == REASON_STORAGE_MISSING || reason == REASON_VOLUME_UNAVAILABLE);
 }
 
 static bool has_replaced_storage(const struct task *task)
@@ -209,7 +209,7 @@ char *task_condition_advice(const struct view *view, const struct task *task, in
     cleanup_free char *logs = str_printf("see 'wherry logs %s.%" PRId64 "'", service, task->slot);
     if (reason == REASON_DISK_QUOTA)
         return str_printf("run 'wherry restart %s' and delete files, or raise the quota", service);
-    if (reason_is_missing_storage(reason) || reason == REASON_VOLUME_UNAVAILABLE)
+    if (reason == REASON_STORAGE_MISSING || reason == REASON_VOLUME_UNAVAILABLE)
         return str_copy("it starts by itself when the data is back");
     if (reason == REASON_STORAGE_REPLACED)
         return str_printf("deploy again, or run 'wherry restart %s'", service);

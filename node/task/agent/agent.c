@@ -395,7 +395,7 @@ static void fail_attempt(struct agent *a, const struct ruling *failure)
     agent_phase_enter(a, AGENT_RETRY);
     agent_gates_tell(a, ON_SETBACK);
     a->view.due_ms =
-        clock_boot_ms() + (reason_is_missing_storage(failure->reason)
+        clock_boot_ms() + (failure->reason == REASON_STORAGE_MISSING
                                ? STORAGE_AGAIN_MS
                                : backoff_ms(a, RETRY_FIRST_MS, a->view.failures++, RETRY_MAX_MS));
     if (failure->requests & REQUEST_NO_DELAY && a->view.failures == 1)

@@ -78,5 +78,5 @@ int64_t agent_grace_ms(const struct agent_view *a)
 
 bool agent_waits_for_storage(const struct agent_view *a)
 {
-    return a->state == TASK_WAITING && reason_is_missing_storage(a->reason);
+    return a->state == TASK_WAITING && a->reason == REASON_STORAGE_MISSING;
 }

@@ -22,10 +22,7 @@ struct ruling ruling_of(enum verdict verdict, int reason, const char *fmt, ...)
 
 struct ruling ruling_of_error(const struct err *err)
 {
-    /* storage_identity_check() tells the two apart by the code, which a task's state lacks. */
-    const bool has_moved = err->reason == REASON_STORAGE_MISSING && err->code == ERR_CONFLICT;
-    return ruling_of(GATE_FAIL, has_moved ? REASON_STORAGE_MOVED : reason_of_err(err), "%s",
-                     err->msg);
+    return ruling_of(GATE_FAIL, reason_of_err(err), "%s", err->msg);
 }
 
 static int weight_of(const struct ruling *ruling)

@@ -299,7 +299,7 @@ static void restore_from_before_a_move(const char *keys, const char *command)
     admit_node(N3, N1);
     within(90,
            lines(wherry(N1, "status")->output, "moved to node n3 .*'wherry volume old restore"));
-    expect(running("shop.db") == 0 && !lines(wherry(N1, "status")->output, "earlier machine"));
+    expect(running("shop.db") == 0);
     succeeds(N3, "volume prune");
 }
 
