@@ -254,6 +254,17 @@ static bool has_filled_disk_since(const struct survey *s, int64_t index)
     return false;
 }
 
+/* What a failed run has saved must go soon, because a restored cluster could take it for a backup.
+ * The draft of a good run is older than that run's backup, so it can wait. */
+static bool has_urgent_rejects(const struct survey *s, int64_t pruned_ms)
+{
+    const size_t rejected_n = s->q->target->rejected_n;
+    for (size_t i = 0; i < s->jobs_n && rejected_n > 0; i++)
+        if (s->jobs[i].failed.index != 0 && s->jobs[i].failed.ended_ms >= pruned_ms)
+            return true;
+    return rejected_n > OFFSITE_REJECTED_MAX / 2;
+}
+
 static int64_t prune_due_ms(const struct survey *s, const struct offsite_job *job)
 {
     const struct offsite_target *target = s->q->target;
@@ -272,7 +283,7 @@ static int64_t prune_due_ms(const struct survey *s, const struct offsite_job *jo
         return retry_ms(s, job);
     if (has_filled_disk_since(s, job->good.index))
         return 0;
-    if (target->rejected_n > 0 && !target->settings.append_only)
+    if (has_urgent_rejects(s, job->good.started_ms) && !target->settings.append_only)
         return last_ms + MINUTE_MS;
     return is_saved_since(s, job->good.index) ? last_ms + DAY_MS : NEVER;
 }

@@ -121,6 +121,11 @@ END
 }
 test_case "a large file that is in use needs no room for a copy" saves_pages
 test_case "its draft is not listed as a backup" equal "$(w 1 backup ls --json app_pages | jq -c 'map(.method)')" '["snapshot"]'
+prunes_draft() {
+    prints '=live' plain_methods && w 1 backup prune && lacks '=live' plain_methods && w 1 backup verify
+}
+plain_methods() { plain snapshots --json | jq -r '.[].tags[]'; }
+test_case "a prune removes it, and the target is intact" prunes_draft
 
 reports() { # reports VOLUME PATTERN
     prints "warning: the backup of $1 is not of one moment.*$2" eval "w 1 backup now $1 2>&1" && says "not of one moment.*$2" w 1 status &&
@@ -128,8 +133,8 @@ reports() { # reports VOLUME PATTERN
 }
 leave_free 8
 test_case "without any room, the backup is saved, and it and the status say what is wrong" reports app_pages 'no room for a copy'
-test_case "so does its restore" prints 'may not be of one moment' eval 'w 1 volume restore --dry-run app_pages --at latest 2>&1'
 rm "$pages/go" "$volumes/filler"
+test_case "so does its restore" prints 'may not be of one moment' eval 'w 1 volume restore --dry-run app_pages --at latest 2>&1'
 test_case "a good backup ends the warning" eval 'backs_up "$whole" app_pages && lacks "one moment" eval "w 1 status || :"'
 
 cat >"$LAB_DATA/without-fuse" <<END

@@ -13,11 +13,6 @@ load apps/postgres 1
 load apps/mariadb 1
 load busybox 2
 
-# As the image of PostGIS does, the first start creates a template database, and changes template1.
-awkward=" CREATE DATABASE template_gis IS_TEMPLATE true; CREATE EXTENSION earthdistance CASCADE;"
-awkward+=" CREATE TABLE places AS SELECT 1.0::float AS a; CREATE INDEX ON places (ll_to_earth(a, a));"
-awkward+='\n\\connect template1\nCREATE TABLE inherited ();'
-
 deploy_shop() { # deploy_shop BACKUP-KEYS
     local file
     file=$(compose shop <<END
@@ -36,7 +31,7 @@ services:
     init: true
     deploy: {placement: {constraints: [node.hostname == n2]}}
 configs:
-  seed: {content: "CREATE TABLE orders (item text); INSERT INTO orders VALUES ('seed'); SELECT pg_sleep(3);$awkward"}
+  seed: {content: "CREATE TABLE orders (item text); INSERT INTO orders VALUES ('seed'); SELECT pg_sleep(3);${more_seed:-}"}
 volumes:
   db:
 END
@@ -121,6 +116,20 @@ explains_an_unknown_dump() {
         prints 'backup get --dump' w 1 volume restore shop_db --at latest && has_orders 'book seed seed' && w 1 rm shop
 }
 test_case "without a restore command, the files come back with a note" explains_an_unknown_dump
+
+# As the image of PostGIS does, the first start creates a template database. It also changes template1.
+more_seed=" CREATE DATABASE template_gis IS_TEMPLATE true; CREATE EXTENSION earthdistance CASCADE;"
+more_seed+=" CREATE TABLE places AS SELECT 1.0::float AS a; CREATE INDEX ON places (ll_to_earth(a, a));"
+more_seed+='\n\\connect template1\nCREATE TABLE inherited ();'
+restores_places() { # restores_places DUMP-COMMAND
+    deploy_shop "dump: $1" && w 1 backup now -q shop && sql 'DROP TABLE places' && w 1 volume restore shop_db --at latest &&
+        prints '^1$' sql "SELECT count(*) FROM pg_indexes WHERE tablename = 'places'" &&
+        prints '^t$' sql "SELECT datistemplate FROM pg_database WHERE datname = 'template_gis'"
+}
+wait_for 30 "the removal of the volume" w 1 volume rm shop_db
+test_case "pg_dumpall: templates of the first start are replaced, and an extension finds its types" restores_places 'pg_dumpall -U shop'
+test_case "pg_dump: so does that extension" restores_places 'pg_dump -U shop'
+w 1 rm shop >/dev/null
 
 maria() { w 1 exec blog.db mariadb -uroot -ponly-a-test -N blog -e "$1"; }
 

@@ -234,6 +234,24 @@ static void a_prune_follows_a_backup_that_has_filled_the_disk(void **state)
     assert_string_equal(due(w, 1), "+10000");
 }
 
+static void a_failed_runs_snapshot_hastens_the_prune_but_a_draft_does_not(void **state)
+{
+    struct world *w = *state;
+    set_schedule(w, OFFSITE_OFF);
+    save_all(w);
+    run_job(w, 1, OFFSITE_DRILL, "", "");
+    w->now_ms += DAY_MS / 2;
+    struct change_offsite_end end = claim(w, 2, OFFSITE_VOLUME, "app_a");
+    end.rejected = "d1";
+    must(w, CHANGE_OFFSITE_END, &end);
+    assert_string_equal(due(w, 1), "+43200000");
+    end = claim(w, 2, OFFSITE_VOLUME, "app_a");
+    end.run.error = "incomplete";
+    end.rejected = "f1";
+    must(w, CHANGE_OFFSITE_END, &end);
+    assert_string_equal(due(w, 1), "prune/");
+}
+
 static void find_damage(struct world *w, int64_t node_id, enum offsite_kind kind)
 {
     struct change_offsite_end end = claim(w, node_id, kind, "");
@@ -310,6 +328,7 @@ int main(void)
         TEST(the_drill_runs_on_another_node_soon_and_then_weekly),
         TEST(a_prune_waits_for_running_jobs_and_for_new_backups),
         TEST(a_prune_follows_a_backup_that_has_filled_the_disk),
+        TEST(a_failed_runs_snapshot_hastens_the_prune_but_a_draft_does_not),
         TEST(damage_stops_the_prune_until_a_drill_passes),
         TEST(damage_stops_the_prune_during_an_upgrade_too),
     };
