@@ -149,9 +149,30 @@ static void on_barrier(struct raft_barrier *req, int status)
     consensus_wake(c);
 }
 
+/* libraft lets the only voter lead without an election, so in the term that it had before. A power
+ * cut may have taken entries that a standby has already got. New entries with the same term and
+ * index would pass for those, and the standby would apply the wrong ones. */
+static void begin_own_term(struct consensus *c)
+{
+    struct raft *r = &c->raft;
+    unsigned voters = 0;
+    for (unsigned i = 0; i < r->configuration.n; i++)
+        voters += r->configuration.servers[i].role == RAFT_VOTER;
+    if (voters != 1 || r->configuration.n == 1 || c->hazards.reused_term)
+        return;
+    promise_set_term(&c->io, r->current_term + 1);
+    if (c->failed)
+        return;
+    r->current_term++;
+    r->voted_for = 0;
+}
+
 static void begin_to_lead(struct consensus *c)
 {
     struct raft *r = &c->raft;
+    begin_own_term(c);
+    if (c->failed)
+        return;
     c->barrier_term = r->current_term;
     c->barrier_index = raft_last_index(r) + 1;
     shim_reset_peers(c);

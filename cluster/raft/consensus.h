@@ -13,6 +13,7 @@
  *    and snapshots carry our header (magic, version, length, SHA-256);
  *  - a new leader issues a barrier at once, is ready only when it is applied, and drops successful
  *    AppendEntries results until the barrier is on its own disk (§5.4.2, figure 8);
+ *  - the only voter begins a new term whenever it starts to lead, if it has standbys;
  *  - a follower does not become a candidate while entries or a snapshot are on their way to its
  * disk;
  *  - a follower confirms only what its leader's messages proved equal, not all it has on disk, and

@@ -8,7 +8,7 @@
  *     cluster_test --without P …         the same without a precaution, by its name below
  *     cluster_test --staged NAME [SEED]  a staged day: new-leader, strangers, only-voter, rest,
  *                                        minority, plans, weak, weak-lan, weak-apart, weak-votes,
- *                                        weak-return, slow-disks
+ *                                        weak-return, slow-disks, standby
  *
  * SIM_CLUSTER_DAYS=n makes the test run of so many days.
  */
@@ -167,6 +167,7 @@ static const struct {
     {"rollback", {.library_rollback = true}},
     {"install", {.candidate_while_install = true}},
     {"writing", {.candidate_while_writing = true}},
+    {"own-term", {.reused_term = true}},
     {"confirmed-reads", {.unconfirmed_reads = true}},
 };
 
@@ -322,7 +323,7 @@ static bool was_removed(const struct member *m, int64_t id)
     return false;
 }
 
-static void on_removal(void *arg, const struct change_result *result)
+static void on_ignored(void *arg, const struct change_result *result)
 {
     (void)arg, (void)result;
 }
@@ -336,7 +337,7 @@ static struct sim_stats remove_the_only_voter(const struct sim_options *options)
     clock_enter(s, heir);
     propose_change(heir->d->member->propose, CHANGE_NODE_REMOVE,
                    &(struct change_node_remove){.node_id = 1, .force = true}, NULL,
-                   PROPOSE_TIMEOUT_MS, on_removal, NULL);
+                   PROPOSE_TIMEOUT_MS, on_ignored, NULL);
     clock_enter(s, NULL);
     member_wake(heir);
     STAGED_UNTIL(s, was_removed(heir, 1));
@@ -361,6 +362,60 @@ static void run_for(struct sim *s, raft_time ms)
 {
     for (raft_time end = s->now + ms; s->now < end;)
         sim_step(s);
+}
+
+static void label_node(struct sim *s, struct member *m, char *value)
+{
+    struct pair label = {"cut", value};
+    clock_enter(s, m);
+    propose_change(
+        m->d->member->propose, CHANGE_NODE_UPDATE,
+        &(struct change_node_update){.node_id = 1, .add_labels = &label, .add_labels_n = 1}, NULL,
+        PROPOSE_TIMEOUT_MS, on_ignored, NULL);
+    clock_enter(s, NULL);
+    member_wake(m);
+}
+
+/* The standby has written an entry that the only voter then loses with its power. */
+static struct sim_stats cut_the_only_voter(const struct sim_options *options)
+{
+    struct sim *s = sim_new(options, 2);
+    struct member *voter = &s->members[1], *standby = &s->members[2];
+    s->calm = true;
+    run_for(s, 3000);
+    sim_converge(s);
+    const uint64_t written = standby->d->consensus->raft.last_stored;
+    voter->disk.least_delay_ms = 2000;
+    voter->disk_until = s->now + 3000;
+    label_node(s, voter, "lost");
+    STAGED_UNTIL(s, standby->d->consensus->raft.last_stored > written);
+    check(voter->d->consensus->raft.last_stored == written);
+    member_crash(voter, FAULT_POWER);
+    sim_heal(s);
+    run_for(s, 5000);
+    sim_converge(s);
+    cleanup_of(node) struct node own = {0};
+    cleanup_of(node) struct node copy = {0};
+    check(store_get(voter->d->store, TABLE_NODE, 1, &own) == 0 &&
+          store_get(standby->d->store, TABLE_NODE, 1, &copy) == 0);
+    SIM_CHECK(s, record_equal(&node_type, &own, &copy), "the standby has applied a lost entry");
+    struct sim_stats stats = s->stats;
+    sim_free(s);
+    return stats;
+}
+
+static void a_standby_drops_what_the_only_voter_has_lost(void **state)
+{
+    (void)state;
+    int found = 0; /* the cut may spare the write */
+    for (uint64_t seed = 1; seed <= HAZARD_DAYS; seed++) {
+        struct sim_options options = day_of(seed);
+        struct sim_stats stats = {0};
+        assert_int_equal(live_apart(cut_the_only_voter, &options, &stats), 0);
+        options.hazards.reused_term = true;
+        found += found == 0 && live_apart(cut_the_only_voter, &options, &stats) == SIM_VIOLATION;
+    }
+    assert_int_equal(found, 1);
 }
 
 static bool all_rest(struct sim *s)
@@ -697,6 +752,8 @@ static bool live_staged(const char *name, const struct sim_options *options)
         come_back_to_strangers(options);
     else if (strcmp(name, "only-voter") == 0)
         remove_the_only_voter(options);
+    else if (strcmp(name, "standby") == 0)
+        cut_the_only_voter(options);
     else if (strcmp(name, "rest") == 0)
         rest_for_a_day(options);
     else if (strcmp(name, "minority") == 0)
@@ -767,6 +824,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(who_comes_back_finds_a_leader_that_joined_meanwhile),
         cmocka_unit_test(who_comes_back_to_strangers_only_is_a_member_still),
         cmocka_unit_test(a_removal_never_takes_a_vote_that_the_majority_needs),
+        cmocka_unit_test(a_standby_drops_what_the_only_voter_has_lost),
         cmocka_unit_test(an_idle_cluster_rests_and_fails_over_as_quickly),
         cmocka_unit_test(a_minority_never_unseats_a_resting_leader),
         cmocka_unit_test(a_weak_link_causes_no_election_and_no_failover),
