@@ -517,7 +517,7 @@ await test("the overview shows the age of the backups, and each volume its last 
   await page.locator("tr", { hasText: /^vault.*pending.*\d+ s ago.*never/ }).waitFor();
   await audit("overview-backups");
   await go("volumes");
-  await page.locator("tr", { hasText: /^shop_data.*\d+ s ago.*vault, live/ }).waitFor();
+  await page.locator("tr", { hasText: /^shop_data.*\d+ s ago.*vault, snapshot/ }).waitFor();
   await audit("volumes-backups");
   await lab("w 1 backup target rm --yes vault");
 });
