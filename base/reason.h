@@ -104,6 +104,8 @@ struct err;
     X(FILE_CONFLICT, "file_conflict")                                                              \
     X(PROTECTION_LOST, "protection_lost")                                                          \
     X(LFS_POINTER, "lfs_pointer")                                                                  \
+    X(WRITES_LOST, "writes_lost")                                                                  \
+    X(BACKUP_REQUIRED, "backup_required")                                                          \
     X(STACK_CHANGED, "stack_changed")                                                              \
     X(PROJECT_MOVED, "project_moved")                                                              \
     X(NOTHING_NEW, "nothing_new")                                                                  \

@@ -274,6 +274,7 @@ struct deploy_rollback {
     size_t revisions_n;
     char **withdrawn; /* the services that get service.withdrawn */
     size_t withdrawn_n;
+    bool with_data; /* the volumes go back in the same change (store/deploy/data_rollback.h) */
 } RECORD(deploy_rollback);
 
 /* A whole Compose project at once. Refused (ERR_CONFLICT) unless the stack's revision is
@@ -304,8 +305,9 @@ struct change_stack_deploy {
     struct stack_inputs inputs FIELD(.since = 11);   /* replace the stack's, if they are known */
     bool by_tenant FIELD(.since = 11);               /* its token is limited to stacks */
     struct deploy_rollback rollback FIELD(.since = 12);
-    bool is_edit FIELD(.since = 12);   /* the web UI has changed the stored files */
-    bool is_atomic FIELD(.since = 12); /* as in struct deploy_record */
+    bool is_edit FIELD(.since = 12);                /* the web UI has changed the stored files */
+    bool is_atomic FIELD(.since = 12);              /* as in struct deploy_record */
+    struct deploy_backup backup FIELD(.since = 12); /* likewise */
 } RECORD(change_stack_deploy);
 
 /* All services of the stack are marked removed; the stack goes with the last task. Volumes stay. */

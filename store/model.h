@@ -264,6 +264,8 @@ struct service {
     size_t heirs_n;
     /* Its deploy was undone, so it gets no new task or run until it is deployed or restarted. */
     bool withdrawn FIELD(.since = 12);
+    /* It is withdrawn, and a restore has undone what it did, so the next deploy runs it again. */
+    bool is_reverted FIELD(.since = 12);
 } RECORD(service);
 
 enum {

@@ -27,6 +27,7 @@ static const struct {
     {"stack.remove", RETRY_CHANGE},
     {"stack.act", RETRY_CHANGE},
     {"stack.rollback", RETRY_CHANGE},
+    {"stack.rollback_data", RETRY_CHANGE},
     {"stack.history", RETRY_READ},
     {"stack.diff", RETRY_READ},
     {"stack.files", RETRY_READ},

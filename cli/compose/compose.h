@@ -91,6 +91,7 @@ struct compose_project {
     size_t contents_n;
     /* Its inputs and findings, for the checks of a deploy. They are not part of what it says. */
     struct deploy_files read;
+    bool backs_up; /* x-wherry.backup-before-deploy */
 } RECORD_AS(compose_project, "project");
 
 /* Return true if @name, one of read.inputs.names, is a Compose file that overrides the first. */

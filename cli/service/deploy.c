@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "cli/builds/project_build.h"
+#include "cli/common/backup_follow.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/compose/compose_recorded_inputs.h"
@@ -434,6 +435,8 @@ static int deploy(struct cli *cli, const struct deploy_options *o, struct compos
         puts(STRICT_REFUSAL);
     if (stored)
         request.stored = (struct bytes){(unsigned char *)stored->data, stored->len};
+    if (rv == 0 && plan.backup.volumes_n > 0)
+        rv = backup_follow_for_deploy(cli, &plan.backup, &request.backup_index, err);
     if (rv == 0)
         rv = send_request(cli, &request, &reply, err);
     if (rv == 0) {

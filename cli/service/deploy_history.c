@@ -18,7 +18,8 @@ static void add_kind(struct table *table, const struct deploy_info *d)
 {
     const char *automatic = d->kind == KIND_AUTOMATIC_ROLLBACK ? "automatic " : "";
     if (d->restores != 0)
-        table_addf(table, "%srollback to %" PRId64, automatic, d->restores);
+        table_addf(table, "%srollback to %" PRId64 "%s", automatic, d->restores,
+                   d->with_data ? " with data" : "");
     else if (d->kind == KIND_ROLLBACK || d->kind == KIND_AUTOMATIC_ROLLBACK)
         table_addf(table, "partial %srollback", automatic);
     else if (*str_or_empty(d->commit))
@@ -50,7 +51,8 @@ static void add_deploy(struct table *table, const struct deploy_info *d)
     table_add(table, d->made_ms ? units_ago(d->made_ms, clock_wall_ms(), age) : "-");
     add_kind(table, d);
     table_add(table, *str_or_empty(d->by) ? d->by : "-");
-    table_addf(table, "%s%s", str_or_empty(d->outcome), d->undone ? ", undone" : "");
+    table_addf(table, "%s%s%s", str_or_empty(d->outcome), d->undone ? ", undone" : "",
+               d->backup.volumes_n > 0 ? ", backed up first" : "");
     table_add(table, str_or_empty(changes.data));
 }
 

@@ -44,13 +44,15 @@ void plan_print(const struct plan_reply *plan, const char *nothing)
 
 void plan_print_changes(const struct plan_reply *plan)
 {
-    static const char *const shown[] = {"create", "update", "scale", "remove", "convert", "resize"};
+    static const char *const shown[] = {"create",  "update", "scale",   "remove",
+                                        "convert", "resize", PLAN_SAVE, PLAN_RESTORE};
     cleanup_buf struct buf out = BUF_INIT;
     struct table table;
     table_init(&table, (const char *[]){"", "", "", NULL});
     for (size_t i = 0; i < plan->items_n; i++) {
         const struct plan_item *item = &plan->items[i];
-        bool is_shown = plan->changes && str_equal(item->action, PLAN_BACKUP);
+        bool is_shown =
+            plan->changes && plan->backup.volumes_n == 0 && str_equal(item->action, PLAN_BACKUP);
         for (size_t k = 0; k < ARRAY_SIZE(shown); k++)
             is_shown |= str_equal(item->action, shown[k]);
         if (!is_shown)

@@ -180,6 +180,7 @@ void project_request(const struct compose_project *project, struct deploy_reques
         .own_volumes_n = project->own_volumes_n,
         .contents = project->contents,
         .contents_n = project->contents_n,
+        .backs_up = project->backs_up,
         .kept_by_user = !project->manifests && replace_secrets_look_like_keys(project),
     };
     for (size_t i = 0; i < project->services_n; i++) {
@@ -237,8 +238,10 @@ static bool drop_descriptions(struct deploy_request *request)
 /* Remove what release 0.11.0 does not know, and does unasked. Returns false if there is nothing. */
 static bool drop_level_12(struct deploy_request *request)
 {
-    bool any = request->import.on || request->files.knows_shared;
-    request->import.on = request->files.knows_shared = false;
+    bool any = request->import.on || request->files.knows_shared || request->backs_up;
+    if (request->backs_up)
+        cli_warn("backup-before-deploy is ignored: it requires version 0.12 on all nodes");
+    request->import.on = request->files.knows_shared = request->backs_up = false;
     while (request->files.shared_n > 0)
         record_release(&shared_mount_type, &request->files.shared[--request->files.shared_n]);
     for (size_t i = 0; i < request->services_n; i++) {

@@ -5,17 +5,21 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/resolve.h"
+#include "cli/common/restore_follow.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/legacy/service_loop.h"
 #include "cli/service/confirm_dangerous_deploy.h"
 #include "cli/service/plan.h"
 #include "cli/service/wait_with_sidecars.h"
+#include "cli/text/confirm.h"
+#include "store/task/run_once.h"
 
 struct rollback_options {
     bool detach;
     bool yes;
     bool strict;
     bool dry_run;
+    bool with_data;
     int64_t timeout_ms;
 };
 
@@ -112,6 +116,80 @@ static int roll_back(struct cli *cli, const struct rollback_options *o,
     return wait_rolled_back(cli, o, request->name, reply.services, reply.services_n, err);
 }
 
+/* --- with the data ---------------------------------------------------------------------------- */
+
+/* Each volume's node finds the backup, and checks its room. */
+static int try_restores(struct cli *cli, const struct deploy_backup *backup, struct err *err)
+{
+    for (size_t i = 0; i < backup->volumes_n; i++) {
+        cleanup_of(restore_list_reply) struct restore_list_reply reply = {0};
+        const struct volume_restore_request request = {
+            .backup = {.target = backup->target, .snapshot = backup->volumes[i].snapshot},
+            .volume = backup->volumes[i].name,
+            .dry_run = true};
+        if (cli_call_within(cli, "offsite.restore", &request, &reply, RESTORE_CALL_MS, err) < 0)
+            return err->code;
+    }
+    return 0;
+}
+
+static bool is_meant_to_run(const struct service_info *service)
+{
+    return !service->removed && !service->withdrawn && !service->migration &&
+           !spec_runs_once(&service->spec);
+}
+
+static int wait_restored(struct cli *cli, const struct rollback_options *o, char *stack,
+                         struct restore_list_reply *restores, struct err *err)
+{
+    cleanup_of(service_list_reply) struct service_list_reply list = {0};
+    cleanup_free struct deployed_service *services = NULL;
+    size_t n = 0;
+    if (restore_await(cli, restores, 0, stdout, err) < 0 ||
+        cli_call(cli, "service.list", &(struct filter_request){.name = stack}, &list, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < list.services_n; i++)
+        if (is_meant_to_run(&list.services[i]))
+            ARRAY_ADD(services, n) = (struct deployed_service){list.services[i].name, 0};
+    return wait_rolled_back(cli, o, stack, services, n, err);
+}
+
+static int roll_back_with_data(struct cli *cli, const struct rollback_options *o,
+                               struct rollback_request *request, struct err *err)
+{
+    const struct dry_run_request preview = {.action = (char[]){"rollback"},
+                                            .name = request->name,
+                                            .revision = request->to,
+                                            .with_data = true};
+    cleanup_of(plan_reply) struct plan_reply plan = {0};
+    cleanup_of(restore_list_reply) struct restore_list_reply restores = {0};
+    if (o->strict)
+        return err_set(
+            err, ERR_INVALID,
+            "--strict cannot be combined with --with-data, which always gives up writes");
+    if (cli_call(cli, "service.foresee", &preview, &plan, err) < 0)
+        return err->reason == REASON_UNKNOWN_FIELD
+                   ? err_set(err, ERR_UNSUPPORTED, "--with-data requires version 0.12 on all nodes")
+                   : err->code;
+    show_rollback(&plan, request->name);
+    deploy_findings_judge(&plan, 0, DEPLOYER_SCRIPT, "roll back", err);
+    if (o->dry_run)
+        return try_restores(cli, &plan.backup, err);
+    if (!o->yes && confirm("", "roll back with the data", err) < 0)
+        return err->code;
+    request->to = plan.restores;
+    request->on_danger = DANGER_ACCEPT;
+    request->planned_index = plan.index;
+    if (cli_call(cli, "stack.rollback_data", request, &restores, err) < 0)
+        return err->code;
+    if (!o->detach)
+        return wait_restored(cli, o, request->name, &restores, err);
+    puts("The stack goes back once its data is downloaded: see 'wherry backup restores'.");
+    return 0;
+}
+
+/* --- the command ------------------------------------------------------------------------------ */
+
 static int run_rollback(struct cli *cli, const void *options, int words_n, char **words,
                         struct err *err)
 {
@@ -123,24 +201,34 @@ static int run_rollback(struct cli *cli, const void *options, int words_n, char 
         return err_set(err, ERR_INVALID, "invalid %s number '%.40s'; see 'wherry history %s'",
                        strchr(request.name, '.') ? "revision" : "deploy", words[used],
                        request.name);
-    return roll_back(cli, options, &request, err);
+    const struct rollback_options *o = options;
+    return (o->with_data ? roll_back_with_data : roll_back)(cli, o, &request, err);
 }
 
 const struct command command_rollback = {
     .name = "rollback",
-    .usage = "[--detach | --dry-run] [--timeout DURATION] [STACK [DEPLOY] | SERVICE [REVISION]]",
+    .usage = "[--with-data] [--detach | --dry-run] [--timeout DURATION] [STACK [DEPLOY] | SERVICE "
+             "[REVISION]]",
     .summary = "undo the last deploy of a stack or a service",
     .details = "Return STACK to its last earlier deploy that worked, or to DEPLOY (see 'wherry\n"
                "history'). STACK defaults to that of the Compose file here. Services that were\n"
-               "added since are removed. Jobs and migrations do not run again, and data is not\n"
-               "restored. For a SERVICE, return only that to an earlier revision.\n\n"
+               "added since are removed. Jobs and migrations do not run again. For a SERVICE,\n"
+               "return only that to an earlier revision.\n\n"
+               "The data stays as it is, unless you give --with-data. That also restores the\n"
+               "backup that the undone deploy has made because of x-wherry.backup-before-deploy,\n"
+               "and requires the admin role. It gives up all writes since then, so it asks first,\n"
+               "and keeps the present files as old data. Nothing stops until the backup is\n"
+               "downloaded. After a rollback without data, it restores only the data.\n\n"
                "Generated secrets keep their values, and a replica count that you have set by\n"
                "hand stays. Tasks are replaced according to rollback_config.",
     .examples = "  wherry rollback\n"
                 "  wherry rollback app 3\n"
+                "  wherry rollback --with-data app\n"
                 "  wherry rollback app.web\n",
     .options =
         (const struct arg_option[]){
+            ARG_OPTION(struct rollback_options, ARG_FLAG, with_data, 0, "with-data", NULL,
+                       "also restore the data from the backup that the deploy made"),
             ARG_OPTION(struct rollback_options, ARG_FLAG, detach, 'd', "detach", NULL,
                        "do not wait"),
             ARG_OPTION(struct rollback_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,

@@ -262,6 +262,18 @@ static void adapt_top_level(struct app_template *app)
     }
 }
 
+/* An upgrade of a catalog's application usually migrates its data. */
+static void add_backup_key(struct app_template *app)
+{
+    struct yaml_document *document = &app->document;
+    struct yaml *own = yaml_ensure(document, app->compose, "x-wherry", YAML_MAP);
+    if (yaml_get(own, "backup-before-deploy"))
+        return;
+    struct yaml *value = yaml_scalar(document, "true");
+    value->plain = true;
+    yaml_add_pair(own, yaml_scalar(document, "backup-before-deploy"), value);
+}
+
 void template_adapt(struct app_template *app)
 {
     const struct yaml *services = yaml_get(app->compose, "services");
@@ -278,4 +290,5 @@ void template_adapt(struct app_template *app)
     }
     for (size_t i = 0; i < app->report.sites_n; i++)
         add_route(app, &app->report.sites[i]);
+    add_backup_key(app);
 }

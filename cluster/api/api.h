@@ -422,6 +422,10 @@ struct deploy_request {
     /* plan_reply.index of the plan that was confirmed. If the stack has changed since, the deploy
      * fails with REASON_STACK_CHANGED. 0: there was no such plan. */
     int64_t planned_index;
+    /* If this changes a stack that has data, the volumes of plan_reply.backup must have been backed
+     * up after the Raft index @backup_index. Otherwise it fails with REASON_BACKUP_REQUIRED. */
+    bool backs_up;
+    int64_t backup_index; /* offsite_run_reply.index */
 } RECORD(deploy_request);
 
 /* The revision that a deploy has left a service at. It may have a newer one already. */
@@ -468,6 +472,8 @@ struct plan_reply {
     size_t findings_n;
     int64_t index;    /* of the state that a deploy or rollback was planned from */
     int64_t restores; /* the deploy that a rollback returns to; 0: only some services go back */
+    /* What a deploy has to back up first, or what a rollback with data restores. */
+    struct deploy_backup backup;
 } RECORD(plan_reply);
 
 /* One deploy in the history of a stack. */
@@ -485,6 +491,8 @@ struct deploy_info {
     bool has_files;
     struct plan_item *changes; /* from the deploy before, if that is kept */
     size_t changes_n;
+    struct deploy_backup backup; /* these two as in struct deploy_record */
+    bool with_data;
 } RECORD(deploy_info);
 
 /* The newest last. */

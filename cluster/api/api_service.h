@@ -31,6 +31,7 @@ struct dry_run_request {
     char *name;
     int64_t replicas;
     int64_t revision; /* of "rollback": rollback_request.to */
+    bool with_data;   /* of "rollback": the plan is for stack.rollback_data */
 } RECORD(dry_run_request);
 
 /* End the tasks of @services on member @node if its disk is full, since it then takes no changes.

@@ -4,11 +4,12 @@
  *
  * The methods, as request -> reply:
  *
- *     stack.act       stack_act_request -> stack_act_reply
- *     stack.rollback  rollback_request -> deploy_reply; service.foresee has its plan
- *     stack.history   name_request -> stack_history_reply
- *     stack.diff      stack_diff_request -> plan_reply
- *     stack.files     stack_files_request -> stack_files_reply
+ *     stack.act            stack_act_request -> stack_act_reply
+ *     stack.rollback       rollback_request -> deploy_reply; service.foresee has its plan
+ *     stack.rollback_data  rollback_request -> restore_list_reply; the same with the stack's data
+ *     stack.history        name_request -> stack_history_reply
+ *     stack.diff           stack_diff_request -> plan_reply
+ *     stack.files          stack_files_request -> stack_files_reply
  */
 #ifndef WHERRY_CLUSTER_API_API_STACK_H
 #define WHERRY_CLUSTER_API_API_STACK_H

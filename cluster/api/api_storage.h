@@ -55,6 +55,9 @@ struct start_empty_reply {
  * off-site. A PLAN_BACKUP_RISK item warns, in a whole sentence, that a backup may not restore. */
 #define PLAN_BACKUP      "backup"
 #define PLAN_BACKUP_RISK "backup-risk"
+/* A deploy backs the volume up first, or a rollback restores it (store/deploy/deploy_backup.h). */
+#define PLAN_SAVE    "save"
+#define PLAN_RESTORE "restore"
 
 struct survey_request {
     char **images; /* names, or "NAME@DIGEST" */

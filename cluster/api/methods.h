@@ -242,6 +242,7 @@ enum verb_flags {
       VERB_MEMBERS | VERB_FRESH)                                                                   \
     X("offsite.restore_stack", stack_restore_request, restore_list_reply,                          \
       api_offsite_restore_stack, VERB_MEMBERS | VERB_FRESH)                                        \
+    X("stack.rollback_data", rollback_request, restore_list_reply, api_rollback_data, VERB_FRESH)  \
     X("offsite.restores", empty, restore_list_reply, api_offsite_restores,                         \
       VERB_READ | VERB_VIEWER)                                                                     \
     X("offsite.cancel", restore_cancel_request, restore_cancel_reply, api_offsite_cancel,          \

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/list.h"
 #include "node/plan/foresee.h"
+#include "store/deploy/deploy_backup.h"
 #include "store/level.h"
 #include "store/offsite/database_backup_advice.h"
 #include "store/offsite/dump_load_command.h"
@@ -35,15 +36,6 @@ __attribute__((format(printf, 4, 5))) static void add(struct planning *p, const 
                                                    .object = str_copy(object),
                                                    .node = str_copy(""),
                                                    .detail = buf_take(&detail)};
-}
-
-static bool is_in_stack(const struct planning *p, const struct offsite_item *item)
-{
-    cleanup_free char *prefix = str_printf("%s.", p->deploy->name);
-    bool found = str_equal(item->stack, p->deploy->name);
-    for (size_t i = 0; i < item->writers_n && !found; i++)
-        found = str_starts(item->writers[i], prefix);
-    return found && (item->kind == OFFSITE_VOLUME || item->kind == OFFSITE_FILE);
 }
 
 /* A volume that has no node yet may go to any. A directory elsewhere may be on another disk. */
@@ -183,7 +175,7 @@ static void plan_stack(struct planning *p)
     store_list(p->store, TABLE_OFFSITE_TARGET, BY_NONE, 0, &p->targets, &p->targets_n);
     offsite_items_list(p->store, &p->items, &p->items_n);
     for (size_t i = 0; i < p->items_n; i++)
-        if (is_in_stack(p, &p->items[i]))
+        if (deploy_backup_concerns(&p->items[i], p->deploy->name))
             plan_storage(p, &p->items[i]);
     plan_gaps(p);
     for (size_t i = 0; i < p->deploy->services_n; i++)

@@ -10,6 +10,7 @@
 #ifndef WHERRY_STORE_DEPLOY_DEPLOY_RECORD_H
 #define WHERRY_STORE_DEPLOY_DEPLOY_RECORD_H
 
+#include "store/deploy/deploy_backup.h"
 #include "store/model.h"
 
 enum {
@@ -84,6 +85,8 @@ struct deploy_record {
     int64_t created_ms;
     int64_t created_index;
     int64_t modified_index;
+    struct deploy_backup backup; /* of the data as the deploy before had left it */
+    bool with_data;              /* it is a rollback that has restored such a backup */
 } RECORD(deploy_record);
 
 /* Return the service @name of @record, or NULL. @record may be NULL. */

@@ -26,11 +26,12 @@ struct rollback_order {
     int64_t to; /* the number of a deploy, or a revision of @service; 0: the last good one */
     const char *failure; /* why @service goes back automatically; NULL: a person asks */
     int64_t now_ms;      /* by the wall clock */
+    bool with_data;      /* as in data_rollback.h; then the services need not change */
 };
 
 /* What users should know of a rollback. */
 struct rollback_note {
-    char *service; /* "app.web" */
+    char *service; /* "app.web", or the stack */
     char *reason;  /* base/reason.h */
     char *message;
     bool is_dangerous;
@@ -40,6 +41,7 @@ struct rollback {
     struct change_stack_deploy change;
     struct rollback_note *notes;
     size_t notes_n;
+    struct deploy_backup backup; /* with data: the volumes that are restored */
 } RECORD(rollback);
 
 /* Fill the empty @ret with the rollback for @order. The caller releases it, also after a failure.

@@ -42,13 +42,25 @@ static void short_ids_insert(struct bytes *set, const unsigned char *id)
     set->len += SHORT_ID_BYTES;
 }
 
-void short_ids_add(struct bytes *set, const char *id)
+static bool short_id_parse(const char *id, unsigned char ret[SHORT_ID_BYTES])
 {
     char hex[SHORT_ID_SIZE] = "";
-    unsigned char bytes[SHORT_ID_BYTES];
     memcpy(hex, id, strnlen(id, sizeof(hex) - 1));
-    if (hex_decode(hex, bytes, sizeof(bytes)))
+    return hex_decode(hex, ret, SHORT_ID_BYTES);
+}
+
+void short_ids_add(struct bytes *set, const char *id)
+{
+    unsigned char bytes[SHORT_ID_BYTES];
+    if (short_id_parse(id, bytes))
         short_ids_insert(set, bytes);
+}
+
+bool short_ids_have(const struct bytes *set, const char *id)
+{
+    unsigned char bytes[SHORT_ID_BYTES];
+    size_t at;
+    return short_id_parse(id, bytes) && short_ids_find(set, bytes, &at);
 }
 
 void short_ids_subtract(const struct bytes *set, const struct bytes *other, struct bytes *ret)

@@ -38,6 +38,9 @@ struct offsite_ledger_update {
 /* Add the snapshot @id to @set. An ID that does not start with eight hex digits is ignored. */
 void short_ids_add(struct bytes *set, const char *id);
 
+/* Return true if @set has the short form of @id. */
+bool short_ids_have(const struct bytes *set, const char *id);
+
 /* Put into @ret, which must be empty, the first SHORT_IDS_MAX IDs of @set that @other lacks. */
 void short_ids_subtract(const struct bytes *set, const struct bytes *other, struct bytes *ret);
 

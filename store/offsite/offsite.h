@@ -159,6 +159,8 @@ enum offsite_method {
     OFFSITE_LIVE,     /* the files were read while the tasks ran */
 } WORDS(offsite_method);
 
+#define OFFSITE_LIVE_NOTE "this backup was read from live files, so it may not be of one moment"
+
 /* One run of a job. */
 struct offsite_run {
     int64_t index; /* the Raft index of the change that began the run; 0: there is no run */
@@ -354,6 +356,15 @@ enum data_origin {
     ORIGIN_CONVERSION,
 } WORDS(data_origin);
 
+/* The rollback that a restore is part of (store/deploy/data_rollback.h). The restores of one
+ * rollback have the same stack and created_index. */
+struct restore_rollback {
+    int64_t to;             /* the deploy that the stack returns to; 0: there is no rollback */
+    int64_t stack_revision; /* when it was asked for */
+    char *by;               /* who asked, as in struct author */
+    bool is_applied;        /* all files were fetched, and the services have gone back */
+} RECORD(restore_rollback);
+
 struct offsite_restore {
     int64_t id;
     char *name; /* "KIND/DESTINATION" */
@@ -398,6 +409,7 @@ struct offsite_restore {
     /* The row stays HELD until a user chooses, because the copy on @node_id has changed without
      * having seen the backup (store/apply/refound/surviving_data.h). */
     bool diverged FIELD(.since = 12);
+    struct restore_rollback rollback FIELD(.since = 12);
 } RECORD(offsite_restore);
 
 enum offsite_restore_operation {

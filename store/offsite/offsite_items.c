@@ -295,6 +295,14 @@ int64_t offsite_due_ms(const struct offsite_target *target, const struct offsite
     return due_ms;
 }
 
+bool offsite_item_is_written_by(const struct offsite_item *item, const char *stack)
+{
+    for (size_t i = 0; i < item->writers_n; i++)
+        if (str_starts(item->writers[i], stack) && item->writers[i][strlen(stack)] == '.')
+            return true;
+    return false;
+}
+
 char *offsite_item_loss(const struct offsite_item *item)
 {
     if (!*str_or_empty(item->lost_node))

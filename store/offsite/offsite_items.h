@@ -64,6 +64,10 @@ int64_t offsite_coordinator(struct store *store);
 int64_t offsite_due_ms(const struct offsite_target *target, const struct offsite_item *item,
                        int64_t good_ms);
 
+/* Return true if a service of @stack can write to @item. A host path or an external volume may
+ * belong to no stack, or to another. */
+bool offsite_item_is_written_by(const struct offsite_item *item, const char *stack);
+
 /* If @item cannot be backed up because its data was lost (see lost_node), return a message that
  * says so. Otherwise return NULL. The caller frees the message. */
 char *offsite_item_loss(const struct offsite_item *item);

@@ -464,6 +464,8 @@ char *offsite_restore_status(struct store *store, const struct offsite_restore *
         return describe_copying(store, row, node.name);
     if (row->origin == ORIGIN_CONVERSION)
         return row->note ? str_copy(row->note) : describe_copying(store, row, row->source);
+    if (offsite_restore_awaits_rollback(row) && row->percent == 100)
+        return str_copy("downloaded, and waiting for the stack's other volumes");
     if ((row->phase == RESTORE_EXCHANGING || row->percent == 100) &&
         offsite_restore_awaits_backup(store, row))
         return str_copy("waiting for a backup of it to end");
@@ -489,7 +491,7 @@ struct wait {
     struct offsite_restore row;
     int64_t node_id;       /* of a global service's volume; -1: that node is gone; 0: any */
     struct names services; /* that need the image */
-    /* Of the service that will load a dump. */
+    /* Of the service that will load a dump. The stack may also be that of a rollback. */
     char *stack;
     struct names networks;
 };
@@ -536,6 +538,7 @@ static void read_loader(struct store *store, struct restore_waits *waits, struct
     exempt(store, &waits->exempt, loader.stack, loader.name);
     if (loader.removed || loader.stopped || offsite_restore_waits_for_user(store, &wait->row))
         return;
+    free(wait->stack);
     wait->stack = str_copy(loader.stack);
     for (size_t i = 0; i < loader.spec.networks_n; i++)
         LIST_ADD(wait->networks.list) = attachment_network(loader.stack, &loader.spec.networks[i]);
@@ -572,6 +575,8 @@ static void add_row(void *arg, const void *row)
     struct wait *wait = &LIST_ADD(waits->list);
     *wait = (struct wait){0};
     record_copy(&offsite_restore_type, row, &wait->row);
+    if (wait->row.rollback.is_applied)
+        wait->stack = str_copy(wait->row.stack);
 }
 
 struct restore_waits *restore_waits_read(struct store *store)

@@ -40,6 +40,13 @@ static inline bool offsite_restore_data_is_incomplete(const struct offsite_resto
     return offsite_restore_is_active(row) && (row->fresh || row->phase > RESTORE_FETCHING);
 }
 
+/* Return true if @row belongs to a rollback that is still to be applied. Then it stays in FETCHING,
+ * at 100 percent, until the other restores of the rollback have got that far. */
+static inline bool offsite_restore_awaits_rollback(const struct offsite_restore *row)
+{
+    return row->rollback.to != 0 && !row->rollback.is_applied;
+}
+
 struct operation_words {
     const char *noun, *participle; /* "move", "moved" */
     int reason;         /* the reason code of a task or request that waits for the operation */
@@ -111,7 +118,7 @@ bool offsite_item_is_slot(const char *item);
  * A task waits while something that it mounts, or its image, is not there yet or is being replaced.
  * While a service has yet to load a database dump, the other services of its stack and of its
  * networks wait too, so that they do not write to an empty database. Only the services that it
- * depends on may run.
+ * depends on may run. The restores of a rollback make their whole stack wait in the same way.
  */
 struct restore_waits;
 

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "cli/compose/ingress/compose_forward_auth.h"
 #include "cli/compose/ingress/traefik.h"
+#include "cli/compose/keys/compose_backup.h"
 #include "cli/compose/keys/compose_container.h"
 #include "cli/compose/keys/compose_egress.h"
 #include "store/network/route.h"
@@ -323,6 +324,7 @@ void compose_read_ingress(struct reader *r, const struct yaml *root)
         {"uncloud-ports", IN(struct foreign, x_ports, VALUE_BOOL)},
         {"sleep", .state = KEY_NOTED}, /* compose_read_sleep */
         {"egress", .read = compose_read_stack_egress},
+        {"backup-before-deploy", .read = compose_read_stack_backup},
     };
     const struct yaml *ours = yaml_get(root, "x-wherry");
     struct foreign foreign = {.x_ports_known = yaml_get(ours, keys[1].name) != NULL};

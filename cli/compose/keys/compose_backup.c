@@ -151,3 +151,11 @@ void compose_check_volume_backup(struct reader *r, const struct yaml *node,
                  &(struct volume){.options = volume->options, .options_n = volume->options_n}))
         compose_error(r, at, "a volume on a file server or in memory cannot be backed up");
 }
+
+/* --- of the file ------------------------------------------------------------------------------ */
+
+void compose_read_stack_backup(struct reader *r, const struct yaml *value, void *object)
+{
+    (void)object;
+    compose_read_bool(r, value, &r->project.backs_up);
+}

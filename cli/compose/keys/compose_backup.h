@@ -15,6 +15,9 @@ void compose_read_service_backup(struct reader *r, const struct yaml *value, voi
  * compose_volume. */
 void compose_read_volume_backup(struct reader *r, const struct yaml *value, void *object);
 
+/* Read the file's x-wherry.backup-before-deploy into the project. @object is not used. */
+void compose_read_stack_backup(struct reader *r, const struct yaml *value, void *object);
+
 /* Report an error if the volume @def has x-wherry.backup although the key would have no effect, as
  * on an external volume. @node is the volume's mapping. */
 void compose_check_volume_backup(struct reader *r, const struct yaml *node,

@@ -129,15 +129,6 @@ static void add_gaps(struct requesting *q, const char *stack)
     record_free_list(&offsite_gap_type, gaps, n);
 }
 
-/* A host path or an external volume may belong to no stack, or to another. */
-static bool is_written_by(const struct offsite_item *item, const char *stack)
-{
-    for (size_t i = 0; i < item->writers_n; i++)
-        if (str_starts(item->writers[i], stack) && item->writers[i][strlen(stack)] == '.')
-            return true;
-    return false;
-}
-
 /* A stack's services, secrets and images are in the state. */
 static int add_named(struct requesting *q, const char *given, struct err *err)
 {
@@ -155,7 +146,7 @@ static int add_named(struct requesting *q, const char *given, struct err *err)
     for (size_t i = 0; i < q->items_n; i++) {
         const struct offsite_item *item = &q->items[i];
         if (!is_data_of(caller, item) ||
-            (!is_named(name, item->item, item->stack) && !is_written_by(item, name)))
+            (!is_named(name, item->item, item->stack) && !offsite_item_is_written_by(item, name)))
             continue;
         add_item(q, item, is_named(name, item->item, ""));
         found = true;

@@ -291,11 +291,11 @@ static void check_on_node(struct restoring *w)
     cleanup_of(restore_place) struct restore_place place = {0};
     if (w->err.code == 0 && store_find(w->foreseen, TABLE_OFFSITE_RESTORE, name, &in->row) == 0)
         offsite_restore_place(w->foreseen, &in->row, &place);
-    if (store_get(d->store, TABLE_NODE, place.node_id, &node) < 0 || node.status != NODE_UP) {
-        finish(w, w->foreseen);
-    } else if (call_goes_on(w->call, node.id, &w->request, FORWARD_MS)) {
+    const bool is_up =
+        store_get(d->store, TABLE_NODE, place.node_id, &node) == 0 && node.status == NODE_UP;
+    if (is_up && call_goes_on(w->call, node.id, &w->request, FORWARD_MS)) {
         free_restoring(w);
-    } else if (node.id != d->id) {
+    } else if (!is_up || node.id != d->id) {
         finish(w, w->foreseen);
     } else {
         free(in->row.storage);

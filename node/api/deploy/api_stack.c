@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "node/api/deploy/backup_checks.h"
 #include "node/api/deploy/deploy_checks.h"
 #include "node/api/deploy/docker_socket_access.h"
 #include "node/api/deploy/stored_project_access.h"
@@ -141,6 +142,7 @@ static void deploy(struct deploying *w)
     struct api_call *c = w->call;
     struct change_stack_deploy change = deploying_change(w, c->daemon->store);
     change.expected_revision = w->expected_revision;
+    change.backup = w->plan.backup;
     cleanup_buf struct buf text = BUF_INIT;
     stored_files_attach(c->daemon, &w->request, &text, &change);
     propose_request(c->daemon->member->propose, &c->caller, CHANGE_STACK_DEPLOY, &change,
@@ -213,7 +215,7 @@ void api_rollback(struct api_call *c, const void *request)
     struct change_result result;
     /* Built again, a repeated request would be the next rollback. */
     if (!c->has_request_id || !store_request(c->daemon->store, c->request_id, &result))
-        deploy_checks_run_rollback(c, request, false, on_deploy_checked);
+        deploy_checks_run_rollback(c, request, false, false, on_deploy_checked);
     else if (result.err.code != 0)
         api_fail(c, &result.err);
     else
@@ -232,12 +234,14 @@ static void on_rollback_planned(struct deploying *w)
     }
     w->plan.items_n = kept;
     w->plan.changes = true;
+    backup_checks_describe_restores(&w->rollback.backup, &w->plan);
     on_plan_checked(w);
 }
 
-void api_stack_plan_rollback(struct api_call *c, const struct rollback_request *request)
+void api_stack_plan_rollback(struct api_call *c, const struct rollback_request *request,
+                             bool with_data)
 {
-    deploy_checks_run_rollback(c, request, true, on_rollback_planned);
+    deploy_checks_run_rollback(c, request, with_data, true, on_rollback_planned);
 }
 
 /* --- the rest --------------------------------------------------------------------------------- */

@@ -5,8 +5,9 @@
 
 #include "node/api/api.h"
 
-/* Answer @c with the plan_reply for the rollback @request. */
-void api_stack_plan_rollback(struct api_call *c, const struct rollback_request *request);
+/* Answer @c with the plan_reply for the rollback @request, which may be @with_data. */
+void api_stack_plan_rollback(struct api_call *c, const struct rollback_request *request,
+                             bool with_data);
 
 /* Read the stack @name into @ret. If it does not exist, or the caller of @c may not see it, answer
  * @c and return false. */

@@ -61,6 +61,8 @@ static struct deploy_info describe_deploy(const struct deploy_history *history,
     struct plan_reply diff = {0};
     if (before || record->number == 1)
         deploy_diff_own(before, record, &diff);
+    struct deploy_backup backup;
+    record_copy(&deploy_backup_type, &record->backup, &backup);
     return (struct deploy_info){.number = record->number,
                                 .current = is_current,
                                 .made_ms = record->created_ms,
@@ -73,7 +75,9 @@ static struct deploy_info describe_deploy(const struct deploy_history *history,
                                 .undone = is_undone(history, record),
                                 .has_files = deploy_record_has_files(record),
                                 .changes = diff.items,
-                                .changes_n = diff.items_n};
+                                .changes_n = diff.items_n,
+                                .backup = backup,
+                                .with_data = record->with_data};
 }
 
 void api_stack_history(struct api_call *c, const void *request)

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
+#include "node/api/deploy/backup_checks.h"
 #include "node/api/deploy/bind_volume_placement.h"
 #include "node/api/deploy/compose_conflict.h"
 #include "node/api/deploy/container_trial.h"
@@ -554,6 +555,23 @@ static void try_out(struct deploying *w)
         resume(w);
 }
 
+static int choose_backup(struct deploying *w, struct err *err)
+{
+    (void)err;
+    backup_checks_choose(store_of(w), &w->call->caller, &w->request, &w->plan);
+    return 0;
+}
+
+/* The leader knows a request that is repeated after it was done. */
+static int check_backup(struct deploying *w, struct err *err)
+{
+    struct change_result result;
+    if (w->is_plan ||
+        (w->call->has_request_id && store_request(store_of(w), w->call->request_id, &result)))
+        return 0;
+    return backup_checks_require(store_of(w), &w->request, &w->plan.backup, err);
+}
+
 /* A plan shows the findings instead. */
 static int judge_findings(struct deploying *w, struct err *err)
 {
@@ -595,7 +613,9 @@ static const struct deploy_check {
     {.begin = ask_for_disks},
     {.begin = ask_for_image_volumes},
     {.begin = try_out, .reason = REASON_COPIES_WARNING},
+    {.run = choose_backup, .is_for_files = true},
     {.run = judge_findings},
+    {.run = check_backup, .is_for_files = true},
 };
 
 /* Checks may add warnings or findings. Clients get both, since older ones know only warnings. */
@@ -693,7 +713,8 @@ static void take_change(struct deploy_request *request, struct change_stack_depl
         record_copy(&deploy_volume_type, &change->own_volumes[i], &LIST_ADD(request->own_volumes));
 }
 
-static int prepare_rollback(struct deploying *w, const struct rollback_request *r, struct err *err)
+static int prepare_rollback(struct deploying *w, const struct rollback_request *r, bool with_data,
+                            struct err *err)
 {
     const char *name = str_or_empty(r->name), *dot = strchr(name, '.');
     w->request = (struct deploy_request){.name = str_printf("%.*s", (int)strcspn(name, "."), name),
@@ -703,7 +724,8 @@ static int prepare_rollback(struct deploying *w, const struct rollback_request *
     const struct rollback_order order = {.stack = w->request.name,
                                          .service = dot ? dot + 1 : NULL,
                                          .to = r->to,
-                                         .now_ms = clock_wall_ms()};
+                                         .now_ms = clock_wall_ms(),
+                                         .with_data = with_data};
     cleanup_of(stack) struct stack stack = {0};
     if (!caller_sees(&w->call->caller, order.stack) ||
         store_find(store_of(w), TABLE_STACK, order.stack, &stack) < 0)
@@ -722,11 +744,12 @@ static int prepare_rollback(struct deploying *w, const struct rollback_request *
 }
 
 void deploy_checks_run_rollback(struct api_call *c, const struct rollback_request *request,
-                                bool is_plan, void (*on_passed)(struct deploying *w))
+                                bool with_data, bool is_plan,
+                                void (*on_passed)(struct deploying *w))
 {
     struct deploying *w = mem_alloc(1, sizeof(*w));
     *w = (struct deploying){.call = c, .is_plan = is_plan, .on_passed = on_passed};
-    if (prepare_rollback(w, request, &w->err) < 0) {
+    if (prepare_rollback(w, request, with_data, &w->err) < 0) {
         api_fail(c, &w->err);
         deploying_free(w);
         return;

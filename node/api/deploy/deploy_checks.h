@@ -46,9 +46,10 @@ void deploy_checks_run(struct api_call *c, const struct deploy_request *request,
                        void (*on_passed)(struct deploying *w));
 
 /* Do the same for the rollback that @request asks for. It skips the checks that complete what a
- * file has left open. */
+ * file has left open. @with_data is as in struct rollback_order. */
 void deploy_checks_run_rollback(struct api_call *c, const struct rollback_request *request,
-                                bool is_plan, void (*on_passed)(struct deploying *w));
+                                bool with_data, bool is_plan,
+                                void (*on_passed)(struct deploying *w));
 
 /* Return the change that carries out @w in @store. The caller frees the change's array of services.
  * Everything else in the change is borrowed from @w. */

@@ -178,8 +178,10 @@ void api_service_foresee(struct api_call *c, const void *request)
         answer_restart(c, r);
         return;
     }
-    if (str_equal(r->action, "rollback") && store_level(c->daemon->store) >= DEPLOY_RECORD_LEVEL) {
-        api_stack_plan_rollback(c, &(struct rollback_request){.name = r->name, .to = r->revision});
+    if (str_equal(r->action, "rollback") &&
+        (r->with_data || store_level(c->daemon->store) >= DEPLOY_RECORD_LEVEL)) {
+        api_stack_plan_rollback(c, &(struct rollback_request){.name = r->name, .to = r->revision},
+                                r->with_data);
         return;
     }
     int rv = foresee_copy(c->daemon->store, &before, &err);

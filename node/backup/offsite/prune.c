@@ -21,6 +21,7 @@
 #include "node/cluster/member/space.h"
 #include "node/common/daemon.h"
 #include "runtime/restic/restic_retention.h"
+#include "store/deploy/deploy_backup.h"
 #include "store/level.h"
 
 enum {
@@ -46,6 +47,7 @@ struct pruning {
     size_t snapshots_n;
     struct restic_snapshot *chosen; /* to be forgotten, and taken out of @snapshots */
     size_t chosen_n;
+    struct bytes recorded; /* the short IDs of the backups that deploys have made */
 };
 
 static struct prune_view view_of(const struct claim *claim)
@@ -130,7 +132,11 @@ static void choose_expired(struct claim *claim)
     size_t n;
     cleanup_free const char **expired = restic_retention_expired(
         p->snapshots, p->snapshots_n, claim->repository->cluster, &keep, clock_wall_ms(), &n);
-    take_chosen(p, expired, n);
+    size_t kept = 0;
+    for (size_t i = 0; i < n; i++)
+        if (!short_ids_have(&p->recorded, expired[i]))
+            expired[kept++] = expired[i];
+    take_chosen(p, expired, kept);
 }
 
 static void choose_unused_images(struct claim *claim)
@@ -280,6 +286,7 @@ static void begin(struct claim *claim)
     p->stage = PRUNING_CHOOSING;
     offsite_items_list(store, &p->items, &p->items_n);
     store_list(store, TABLE_OFFSITE_JOB, BY_NONE, 0, &p->jobs, &p->jobs_n);
+    deploy_backup_list_snapshots(store, &p->recorded);
     claim_run(claim, choose);
 }
 
@@ -319,6 +326,7 @@ static void release(struct claim *claim)
     record_free_list(&offsite_job_type, p->jobs, p->jobs_n);
     record_free_list(&restic_snapshot_type, p->snapshots, p->snapshots_n);
     record_free_list(&restic_snapshot_type, p->chosen, p->chosen_n);
+    free(p->recorded.data);
     free(p);
 }
 

@@ -20,6 +20,7 @@
 #include "node/task/gates/volume_gate.h"
 #include "node/task/reconcile.h"
 #include "node/task/secret_mask.h"
+#include "store/deploy/deploy_history.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/storage/file_volume.h"
 #include "store/storage/volume_move.h"
@@ -184,6 +185,12 @@ void restore_run_apply_failure(struct offsite_restore *row, const struct err *er
     row->undoing |= gives_up;
 }
 
+/* Return true if the phase of @row changes when its whole group is ready. */
+static bool follows_group(const struct offsite_restore *row)
+{
+    return row->origin == ORIGIN_MOVE || offsite_restore_awaits_rollback(row);
+}
+
 static void apply_success(const struct restore_run *run, struct offsite_restore *row)
 {
     const struct restore_work *work = run->work;
@@ -198,9 +205,8 @@ static void apply_success(const struct restore_run *run, struct offsite_restore 
         set_text(&row->note, work->note);
     if (work->has_kept)
         set_text(&row->kept, run->name);
-    /* The phase of a move changes when its whole group is ready. */
-    row->percent = work->next == RESTORE_DONE || row->origin == ORIGIN_MOVE ? 100 : 0;
-    if (row->origin != ORIGIN_MOVE)
+    row->percent = work->next == RESTORE_DONE || follows_group(row) ? 100 : 0;
+    if (!follows_group(row))
         row->phase = work->next;
 }
 
@@ -220,7 +226,7 @@ static void report_result(struct restore_run *run, const struct offsite_restore 
     struct change_file_written *file = &run->work->in.file;
     if (run->err.code == 0 && row->phase == RESTORE_FETCHING && row->origin != ORIGIN_MOVE &&
         offsite_restore_awaits_backup(run->daemon->store, row)) {
-        if (row->percent < 100)
+        if (row->percent < 100 && !follows_group(row))
             report_phase(run, row, RESTORE_FETCHING, 100);
         return;
     }
@@ -283,6 +289,22 @@ static bool read_loader(struct store *store, const struct offsite_restore *row, 
            !ret->removed && offsite_restore_is_mounted(row, ret->stack, ret->name, 0, &ret->spec);
 }
 
+/* The dump is loaded by the service as the rollback of @row is going to define it. */
+static void read_former_loader(struct store *store, const struct offsite_restore *row,
+                               struct dump_loader *ret)
+{
+    cleanup_of(stack) struct stack stack = {0};
+    const char *dot = strchr(str_or_empty(row->service), '.');
+    if (!dot || store_find(store, TABLE_STACK, row->stack, &stack) < 0)
+        return;
+    cleanup_history struct deploy_history history =
+        deploy_history_read(store, &stack, clock_wall_ms());
+    const struct recorded_service *then =
+        deploy_record_find(deploy_history_find(&history, row->rollback.to), dot + 1);
+    if (then)
+        offsite_dump_loader(&then->spec.backup, ret);
+}
+
 static struct restore_input *prepare(struct restore_run *run, const struct offsite_restore *row)
 {
     struct store *store = run->daemon->store;
@@ -304,7 +326,9 @@ static struct restore_input *prepare(struct restore_run *run, const struct offsi
         offsite_images_find(store, row->destination, &in->image);
     if (row->kind == OFFSITE_FILE)
         offsite_file_find(store, row->destination, &in->file);
-    if (read_loader(store, row, &loader))
+    if (offsite_restore_awaits_rollback(row))
+        read_former_loader(store, row, &in->loader);
+    else if (read_loader(store, row, &loader))
         offsite_dump_loader(&loader.spec.backup, &in->loader);
     return in;
 }
@@ -431,9 +455,10 @@ static bool is_current(const struct restore_work *work, const struct offsite_res
 
 static void start_next(struct restore_run *run, const struct offsite_restore *row, bool may_fetch)
 {
-    const bool waits_for_group = row->origin == ORIGIN_MOVE && row->percent == 100;
-    if (waits_for_group &&
-        (row->phase == RESTORE_EXCHANGING || clock_boot_ms() < run->ended_ms + TREE_PASSES_REST_MS))
+    /* Meanwhile a move keeps its copy up to date. */
+    const bool copies_again = row->origin == ORIGIN_MOVE && row->phase != RESTORE_EXCHANGING &&
+                              clock_boot_ms() >= run->ended_ms + TREE_PASSES_REST_MS;
+    if (follows_group(row) && row->percent == 100 && !copies_again)
         return;
     if (row->phase == RESTORE_FETCHING) {
         if (may_fetch)

@@ -85,7 +85,6 @@ void offsite_restore_set_snapshot(struct offsite_restore *row,
             row->method = (enum offsite_method)i;
     if (row->method == OFFSITE_LIVE && !*str_or_empty(row->note)) {
         free(row->note);
-        row->note =
-            str_copy("this backup was read from live files, so it may not be of one moment");
+        row->note = str_copy(OFFSITE_LIVE_NOTE);
     }
 }

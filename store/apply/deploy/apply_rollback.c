@@ -3,7 +3,6 @@
 
 #include "base/base.h"
 #include "store/apply/service/deploy_hooks.h"
-#include "store/deploy/rollback.h"
 #include "store/task/run_once.h"
 
 void apply_rollback_cause(const struct deploy_rollback *rollback, const char *name,
@@ -84,17 +83,13 @@ void apply_rollback_withdraw(struct apply *apply, const struct change_stack_depl
     }
 }
 
-int apply_rollback_automatic(struct apply *apply, const struct service *service,
-                             const char *failure, struct err *err)
+int apply_rollback_order(struct apply *apply, const struct rollback_order *order, struct err *err)
 {
     struct store *store = apply->store;
-    const struct rollback_order order = {.stack = service->stack,
-                                         .service = service->name,
-                                         .failure = failure,
-                                         .now_ms = apply_clock_ms(apply)};
     cleanup_of(rollback) struct rollback rollback = {0};
     const struct store_meta before = store->meta;
-    if (rollback_build(store, &order, &rollback, err) < 0)
+    const int64_t made = apply->made;
+    if (rollback_build(store, order, &rollback, err) < 0)
         return err->code;
     sql_run(sql(&store->sql, SQL_SAVEPOINT));
     const int rv = apply_stack_deploy(apply, &rollback.change, err);
@@ -103,6 +98,17 @@ int apply_rollback_automatic(struct apply *apply, const struct service *service,
         store->meta = before;
     }
     sql_run(sql(&store->sql, SQL_RELEASE));
-    apply->made = service->id;
+    apply->made = made;
     return rv;
+}
+
+int apply_rollback_automatic(struct apply *apply, const struct service *service,
+                             const char *failure, struct err *err)
+{
+    const struct rollback_order order = {.stack = service->stack,
+                                         .service = service->name,
+                                         .failure = failure,
+                                         .now_ms = apply_clock_ms(apply)};
+    apply->made = service->id;
+    return apply_rollback_order(apply, &order, err);
 }

@@ -7,6 +7,7 @@
 #define WHERRY_STORE_APPLY_DEPLOY_APPLY_ROLLBACK_H
 
 #include "store/apply/apply.h"
+#include "store/deploy/rollback.h"
 
 enum {
     ROLLBACK_CAUSE_SIZE = 64,
@@ -24,6 +25,10 @@ void apply_rollback_mark(struct apply *apply, struct service *service,
  * not begun. @services are all @n of the stack, as they are written. */
 void apply_rollback_withdraw(struct apply *apply, const struct change_stack_deploy *change,
                              struct service *services, size_t n);
+
+/* Build the rollback for @order, and apply it as a part of the present change. If that is refused,
+ * nothing has been written. */
+int apply_rollback_order(struct apply *apply, const struct rollback_order *order, struct err *err);
 
 /* Roll @service back because of @failure, and whatever goes back with it. If that is refused,
  * nothing has been written. */

@@ -56,7 +56,9 @@ static void trim_history(struct apply *apply, struct deploy_history *history, co
     for (size_t age = 0; age < history->n; age++) {
         struct deploy_record *record = &history->records[history->n - 1 - age];
         bytes += fit_record(record);
-        if (age == 0 || record == target || record == origin ||
+        const bool has_data_of_target =
+            target && record->number == target->number + 1 && record->backup.volumes_n > 0;
+        if (age == 0 || record == target || record == origin || has_data_of_target ||
             (age < DEPLOY_RECORDS_KEPT && bytes <= DEPLOY_HISTORY_BYTES))
             continue;
         apply_delete(apply, TABLE_DEPLOY_RECORD, record->id);
@@ -180,6 +182,9 @@ void recording_end(struct apply *apply, struct recording *recording,
     record.id = apply_next_id(apply);
     record.restores = change ? change->rollback.restores : 0;
     record.is_atomic = change && change->is_atomic;
+    record.with_data = change && change->rollback.with_data;
+    if (change)
+        record_copy(&deploy_backup_type, &change->backup, &record.backup);
     record.project = str_copy(stack.project);
     record.created_ms = apply->now_ms;
     author_set(&record.author, apply->author.name, apply->author.commit);

@@ -5,6 +5,7 @@
 #include "base/reason.h"
 #include "store/apply/deploy/lineup.h"
 #include "store/apply/network/route_weights.h"
+#include "store/deploy/data_rollback.h"
 #include "store/network/route.h"
 #include "store/spec/lifecycle.h"
 #include "store/spec/one_off.h"
@@ -55,7 +56,8 @@ add_note(struct builder *b, const char *service, int reason, const char *fmt, ..
     buf_vprintf(&message, fmt, args);
     va_end(args);
     struct rollback_note *note = &LIST_ADD(b->out->notes);
-    *note = (struct rollback_note){.service = joined(b->stack.name, '.', service),
+    *note = (struct rollback_note){.service = service ? joined(b->stack.name, '.', service)
+                                                      : str_copy(b->stack.name),
                                    .reason = str_copy(reason_name(reason)),
                                    .message = buf_take(&message)};
     return note;
@@ -258,7 +260,7 @@ static void withdraw(struct builder *b, const struct service *live)
         add_note(b, live->name, REASON_ROLLED_BACK,
                  "%s.%s has not begun, and is withdrawn until the next deploy", b->stack.name,
                  live->name);
-    else if (service_is_migration(live, b->services, b->n))
+    else if (service_is_migration(live, b->services, b->n) && !b->order->with_data)
         add_note(b, live->name, REASON_ROLLED_BACK,
                  "the migration %s.%s has %s, and a rollback does not undo what it did to the data",
                  b->stack.name, live->name, has_task_at_work(b, live) ? "begun" : "run");
@@ -441,10 +443,13 @@ static int build_for_stack(struct builder *b, struct err *err)
     const char *name = b->stack.name;
     const struct deploy_record *last = deploy_history_last(&b->history);
     const int64_t to = b->order->to;
-    const struct deploy_record *target =
-        to ? deploy_history_find(&b->history, to) : deploy_history_target(&b->history);
+    const bool with_data = b->order->with_data;
+    const struct deploy_record *target = to          ? deploy_history_find(&b->history, to)
+                                         : with_data ? data_rollback_target(&b->history)
+                                                     : deploy_history_target(&b->history);
     /* Whoever answers a failed deploy may not know this, and would go back two releases. */
-    if (to == 0 && last && last->kind == KIND_AUTOMATIC_ROLLBACK && last->restores != 0)
+    if (to == 0 && !with_data && last && last->kind == KIND_AUTOMATIC_ROLLBACK &&
+        last->restores != 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, name,
                               "nothing to roll back: the last deploy of %.63s was already rolled "
                               "back automatically; to go further, pass a number from 'wherry "
@@ -464,6 +469,12 @@ static int build_for_stack(struct builder *b, struct err *err)
     if (to != 0 && check_chosen(b, target, err) < 0)
         return err->code;
     restore_stack(b, target);
+    if (with_data) {
+        b->out->change.rollback.with_data = true;
+        note_mix(b, target);
+        return data_rollback_plan(b->apply.store, &b->history, target, b->order->now_ms, b->out,
+                                  err);
+    }
     /* Somebody who goes back step by step would get stuck at a deploy that differs only in a job.
      */
     const struct deploy_record *further;
@@ -483,6 +494,11 @@ static int build_for_stack(struct builder *b, struct err *err)
     if (to == 0)
         note_skipped(b, target);
     note_mix(b, target);
+    if (data_rollback_backup(&b->history, target))
+        add_note(b, NULL, REASON_ROLLED_BACK,
+                 "the data stays as it is; to restore that of deploy %" PRId64
+                 " too, run 'wherry rollback --with-data %s %" PRId64 "'",
+                 target->number, name, target->number);
     return 0;
 }
 
@@ -901,6 +917,10 @@ int rollback_build(struct store *store, const struct rollback_order *order, stru
     int rv = 0;
     if (b.n == 0)
         rv = err_set(err, ERR_NOTFOUND, "stack %.63s is being removed", order->stack);
+    if (rv == 0 && order->service && order->with_data)
+        rv = err_set(err, ERR_INVALID,
+                     "only a whole stack can be rolled back with its data: name %.63s instead",
+                     order->stack);
     if (rv == 0)
         rv = order->service ? build_for_service(&b, err) : build_for_stack(&b, err);
     if (rv == 0)

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/deploy/apply_data_rollback.h"
 #include "store/apply/refound/restored_global_services.h"
 #include "store/apply/refound/surviving_data.h"
 #include "store/apply/storage/apply_host_path.h"
@@ -53,6 +54,7 @@ static void fail(struct apply *apply, struct offsite_restore *row, struct err wh
     offsite_restore_save(apply, row);
     if (row->origin == ORIGIN_MOVE)
         volume_move_fail(apply, row->group, &why);
+    apply_data_rollback_advance(apply, row);
 }
 
 /* --- create ----------------------------------------------------------------------------------- */
@@ -288,6 +290,8 @@ static int replace_old(struct apply *apply, struct offsite_restore *row, struct 
                               "%.130s is already being restored (see 'wherry status')",
                               old.destination);
     row->fresh |= offsite_restore_data_is_incomplete(&old);
+    if (offsite_restore_is_active(&old) && offsite_restore_awaits_rollback(&old))
+        fail(apply, &old, canceled_by("another restore has replaced it"));
     apply_delete(apply, TABLE_OFFSITE_RESTORE, old.id);
     return 0;
 }
@@ -635,7 +639,8 @@ static int claim(struct apply *apply, struct offsite_restore *row, const struct 
 
 static bool may_follow(const struct offsite_restore *row, const struct offsite_restore *next)
 {
-    if (row->origin == ORIGIN_MOVE) /* its group decides when it goes on */
+    /* Its group decides when it goes on. */
+    if (row->origin == ORIGIN_MOVE || offsite_restore_awaits_rollback(row))
         return !next->undoing && (next->phase == row->phase || next->phase == RESTORE_FAILED);
     switch (next->phase) {
     case RESTORE_FETCHING:
@@ -765,6 +770,7 @@ static int report(struct apply *apply, struct offsite_restore *row,
     offsite_restore_save(apply, row);
     if (row->origin == ORIGIN_MOVE)
         tell_group(apply, row);
+    apply_data_rollback_advance(apply, row);
     if (row->kind == OFFSITE_VOLUME && row->fresh && row->phase == RESTORE_DONE)
         replicate_again(apply, row);
     if (row->kind == OFFSITE_VOLUME && row->phase == RESTORE_DONE && !*str_or_empty(row->entry) &&

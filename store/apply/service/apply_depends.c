@@ -232,6 +232,8 @@ static bool has_given_up_waiting(struct apply *apply, const struct service *serv
 bool depends_is_retried(struct apply *apply, const struct service *service,
                         const struct service *others, size_t n)
 {
+    if (service->is_reverted)
+        return true;
     if ((is_failed_migration(apply, service, others, n) ||
          has_given_up_waiting(apply, service, others, n)) &&
         store_level(apply->store) >= RETRIES_LEVEL)

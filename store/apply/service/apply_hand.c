@@ -97,7 +97,7 @@ static int restart(struct apply *apply, const char *stack, const char *name, int
     cleanup_of(spec) struct spec spec;
     record_copy(&spec_type, &service.spec, &spec);
     spec.restarts++;
-    service.withdrawn = false;
+    service.withdrawn = service.is_reverted = false;
     service_revise(apply, &service, &spec, CAUSE_RESTARTED);
     *ret_stack_id = service.stack_id;
     return 0;

@@ -10,6 +10,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/deploy/apply_data_rollback.h"
 #include "store/apply/deploy/apply_rollback.h"
 #include "store/apply/deploy/recording.h"
 #include "store/apply/git/apply_git.h"
@@ -427,7 +428,7 @@ static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
         return err->code;
     const bool may_renew = deploy->change->renew_volumes && !given->spec.stateful.on;
     if (!is_new && service->withdrawn) {
-        service->withdrawn = false;
+        service->withdrawn = service->is_reverted = false;
         apply_put(deploy->apply, TABLE_SERVICE, service);
     }
     if (is_new) {
@@ -580,6 +581,8 @@ static int deploy_services(struct deploy *deploy, struct err *err)
         if (i == 0)
             deploy_hooks_on_rollback(deploy->apply, &deploy->services[0]);
     }
+    if (rv == 0 && change->rollback.with_data)
+        apply_data_rollback_settle(deploy->apply, deploy->services, deploy->services_n);
     contents_collect(deploy->apply, deploy->stack.name);
     return rv;
 }
