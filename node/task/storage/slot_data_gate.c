@@ -44,6 +44,7 @@ struct slot_gate {
     bool has_copy;                 /* the data is here, and the end of a live move will claim it */
     struct slot_move *move;        /* the copy from another node that is under way, or NULL */
     const struct agent_view *task; /* the task that @move is for */
+    char *missing;    /* what the last copy has said of data that it did not find, or NULL */
     bool awaits_move; /* @move is copying the last changes, and the agent is busy until it ends */
 };
 
@@ -330,6 +331,8 @@ static struct ruling on_missing(const struct agent_view *a, struct slot_gate *ga
         "the task's data is gone from %.40s (volume %.100s); restore it, or run 'wherry volume "
         "%s %.60s'",
         current->node, why->object, owner.slot != 0 ? "abandon" : "renew", name);
+    free(gate->missing);
+    gate->missing = str_copy(err.msg);
     return ruling_of_error(&err);
 }
 
@@ -404,6 +407,9 @@ static struct ruling wait_for_copy(const struct slot_gate *gate)
 {
     const struct slot_move_status *status = slot_move_status(gate->move);
     char percent[32] = "";
+    /* Otherwise the service would count as starting during each new try. */
+    if (gate->missing && status->percent == 0)
+        return ruling_of(GATE_WAIT, REASON_STORAGE_MISSING, "%s", gate->missing);
     if (status->percent > 0)
         snprintf(percent, sizeof(percent), ", %" PRId64 "%%", status->percent);
     /* Rollouts wait for the second reason as long as it takes (store/task/task_kept_stopped.h). */
@@ -435,6 +441,8 @@ static struct ruling judge_move(const struct agent_view *a, void *state)
         end_move(gate);
     if (a->daemon->stopping)
         return RULING_GO;
+    if (status->state >= SLOT_MOVE_DONE)
+        free(steal(&gate->missing));
     if (status->state == SLOT_MOVE_DONE)
         claim(a, gate, SLOT_COPIED, &status->from);
     else if (was_awaited && is_missing_volume(&status->err))
@@ -672,6 +680,13 @@ static void forget_mounts(void *state)
     gate->open_until_ms = 0;
 }
 
+static void release_slot(void *state)
+{
+    struct slot_gate *gate = state;
+    forget_mounts(gate);
+    free(gate->missing);
+}
+
 static struct ruling on_slot_create(const struct agent_view *a, void *state)
 {
     (void)a;
@@ -681,7 +696,7 @@ static struct ruling on_slot_create(const struct agent_view *a, void *state)
 
 const struct gate slot_gate = {
     .state_bytes = sizeof(struct slot_gate),
-    .release = forget_mounts,
+    .release = release_slot,
     .ask = check_slot,
     .is_working = is_finishing_move,
     .on[ON_STEP] = step_slot,

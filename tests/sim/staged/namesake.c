@@ -175,6 +175,10 @@ STAGED_RUN(a_namesake_is_not_said_to_have_the_volumes_of_a_replica)
     begin_with("volumes: ['data:/per-replica'], x-wherry: {stateful: true}");
     back_up();
     replace_machine(VOLUMES);
+    world->machines[N1].sync_ms = 100; /* so that each new try takes a while */
+    for (int i = 0; i < 200; i++, pass_time(200))
+        expect(lines(status(), EARLIER));
+    world->machines[N1].sync_ms = 0;
     expect_doubt();
 }
 
