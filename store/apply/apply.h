@@ -274,6 +274,9 @@ void slot_data_renew(struct apply *apply, const struct service *service);
 
 /* Replace the tasks that wait elsewhere for slot data on @node, which has just joined. */
 void slot_data_return(struct apply *apply, const struct node *node);
+/* @node has data in the storage @key. If that is a slot volume that is newer than the file which
+ * the cluster was restored from, record it as the data that its slot lacks. */
+void slot_data_on_marked(struct apply *apply, const struct node *node, const char *key);
 
 /* --- apply_content.c ----------------------------------------------------------------------- */
 

@@ -25,6 +25,12 @@ bool slot_data_is_used(const struct slot_data *data)
     return !data->unused && data->current.targets_n > 0;
 }
 
+bool slot_data_predates(const struct slot_data *data, int64_t generation)
+{
+    return data->unknown_first > 0 && generation >= data->unknown_first &&
+           generation <= data->unknown_last;
+}
+
 bool slot_copy_is(const struct slot_copy *copy, const char *node, int64_t generation)
 {
     return copy->generation == generation && str_equal(copy->node, node);

@@ -64,6 +64,10 @@ struct slot_data {
     /* The cluster was restored, and no task has had the slot's data since. No task starts in the
      * slot without that data. */
     bool awaited FIELD(.since = 11);
+    /* The cluster was restored from a file. A generation from @unknown_first to @unknown_last was
+     * begun by the old cluster after it had saved that file, so it has newer data. */
+    int64_t unknown_first FIELD(.since = 12);
+    int64_t unknown_last FIELD(.since = 12);
 } RECORD(slot_data);
 
 enum slot_outcome {
@@ -113,6 +117,9 @@ char *slot_data_name(const char *stack, const char *service, int64_t slot, const
 
 /* True when @data has volumes that the slot's tasks mount. */
 bool slot_data_is_used(const struct slot_data *data);
+
+/* Return true if @generation of @data is newer than the file that the cluster was restored from. */
+bool slot_data_predates(const struct slot_data *data, int64_t generation);
 
 /* True when @copy is @generation on @node. */
 bool slot_copy_is(const struct slot_copy *copy, const char *node, int64_t generation);

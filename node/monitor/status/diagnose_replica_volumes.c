@@ -19,7 +19,9 @@ static void put_place(const struct slot_data *data, const struct dataset_copy *p
         buf_printf(text, "it was on an earlier machine named %s", place->node_name);
         return;
     }
-    buf_printf(text, "the old data is in volume%s ", old->targets_n > 1 ? "s" : "");
+    buf_printf(text, "the %s data is in volume%s ",
+               slot_data_predates(data, old->generation) ? "newer" : "old",
+               old->targets_n > 1 ? "s" : "");
     for (size_t i = 0; i < old->targets_n && i < NAMED_MAX; i++) {
         cleanup_free char *volume = slot_volume_name(data->stack, data->service, data->slot,
                                                      old->generation, old->targets[i]);
@@ -49,9 +51,13 @@ void diagnose_slots(const struct view *view, const struct data_index *index,
         return;
     cleanup_buf struct buf text = BUF_INIT, advice = BUF_INIT;
     cleanup_free char *name = str_printf("%s.%s", service->stack, service->name);
-    buf_printf(&text, "%s started without its data", first->name);
+    const bool is_newer = slot_data_predates(first, first->previous.generation);
+    buf_printf(&text, "%s %s", first->name,
+               is_newer ? "lacks what it wrote after the cluster's backup was saved"
+                        : "started without its data");
     if (others > 0)
-        buf_printf(&text, ", as did %" PRId64 " other task%s", others, plural(others));
+        buf_printf(&text, ", as %s %" PRId64 " other task%s", is_newer ? "may" : "did", others,
+                   plural(others));
     buf_puts(&text, "; ");
     const struct dataset_copy place = data_index_locate(index, first, &first->previous);
     put_place(first, &place, &text);
@@ -60,8 +66,8 @@ void diagnose_slots(const struct view *view, const struct data_index *index,
                    "only if %s still has that machine's disk, run 'wherry volume old restore %s'; ",
                    place.node_name, name);
     else if (first->previous.targets_n > 0 && place.node)
-        buf_printf(&advice, "run 'wherry volume old restore %s' to go back to the old data; ",
-                   name);
+        buf_printf(&advice, "run 'wherry volume old restore %s' to go back to %s data; ", name,
+                   is_newer ? "that" : "the old");
     else if (first->previous.targets_n > 0)
         buf_printf(&advice, "join that node and run 'wherry volume old restore %s'; ", name);
     buf_printf(&advice, "if the data does not matter, run 'wherry volume abandon %s'", name);

@@ -174,7 +174,7 @@ static void unsettle_volumes(struct apply *apply, const struct node *nodes, size
     record_free_list(&volume_type, volumes, n);
 }
 
-static void await_slots(struct apply *apply, bool forget_homes)
+static void await_slots(struct apply *apply, bool forget_homes, int64_t saved_id)
 {
     struct slot_data *rows;
     size_t n;
@@ -183,6 +183,8 @@ static void await_slots(struct apply *apply, bool forget_homes)
         cleanup_of(node) struct node node = {0};
         store_find(apply->store, TABLE_NODE, str_or_empty(rows[i].current.node), &node);
         rows[i].awaited = !forget_homes && (rows[i].awaited || node.id != 0);
+        rows[i].unknown_first = saved_id + 1;
+        rows[i].unknown_last = apply->store->meta.last_id;
         apply_put(apply, TABLE_SLOT_DATA, &rows[i]);
     }
     record_free_list(&slot_data_type, rows, n);
@@ -272,11 +274,12 @@ static int put_cluster(struct apply *apply, struct cluster *old, const struct re
 
 /* What a backup file cannot bring back: sealed values, and data. */
 static void refound_from_file(struct apply *apply, const struct refound *refound,
-                              const struct node *nodes, size_t n, struct refound_result *result)
+                              const struct node *nodes, size_t n, int64_t saved_id,
+                              struct refound_result *result)
 {
     await_unfinished_restores(apply);
     drop_restores(apply, refound->forget_homes);
-    await_slots(apply, refound->forget_homes);
+    await_slots(apply, refound->forget_homes, saved_id);
     list_logins(apply, result);
     for (size_t i = 0; i < SEALED_KINDS; i++)
         if (!sealed_values[i].is_restored)
@@ -310,6 +313,8 @@ static int refound_all(struct apply *apply, const struct refound *refound,
     size_t n;
     if (store_get(apply->store, TABLE_CLUSTER, 1, &old) < 0)
         return err_set(err, ERR_NOTFOUND, "the backup does not contain a cluster");
+    const int64_t saved_id = apply->store->meta.last_id;
+    apply_skip_ids(apply);
     store_list(apply->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     drop_requests(apply);
     drop_rows(apply, TABLE_OFFSITE_JOB);
@@ -329,7 +334,7 @@ static int refound_all(struct apply *apply, const struct refound *refound,
     drop_tokens(apply, refound->offsite && refound->offsite->keep_tokens, result);
     result->certificates = store_count(apply->store, TABLE_CERTIFICATE);
     if (!refound->offsite)
-        refound_from_file(apply, refound, nodes, n, result);
+        refound_from_file(apply, refound, nodes, n, saved_id, result);
     if (rv == 0 && refound->secret_keys)
         rv = contents_reseal(apply, refound->secret_keys, refound->secret_keys_n,
                              refound->cluster.keys.generation, err);
@@ -355,7 +360,6 @@ int store_refound(struct store *store, const struct refound *refound,
         .store = store, .index = store->meta.index, .now_ms = store->meta.time_ms};
     const struct store_meta before = store->meta;
     sql_run(sql(&store->sql, SQL_BEGIN));
-    apply_skip_ids(&apply);
     int rv = refound_all(&apply, refound, &result, err);
     store_forget_old(store, &before);
     sql_run(sql(&store->sql, SQL_COMMIT));

@@ -241,6 +241,50 @@ int apply_slot_claim(struct apply *apply, const struct change_slot_claim *change
     return 0;
 }
 
+/* --- newer volumes ---------------------------------------------------------------------------- */
+
+/* The slot runs without that data, as after a failover, and the user has the same choices. */
+static void note_newer(struct apply *apply, struct slot_data *data, const struct node *node,
+                       int64_t generation, const char *name)
+{
+    struct slot_copy found = data->current; /* borrows */
+    found.generation = generation;
+    const char *target = slot_copy_target(data, &found, name);
+    if (!target || slot_copy_is(&data->current, node->name, generation) ||
+        (slot_data_predates(data, data->previous.generation) &&
+         data->previous.generation > generation))
+        return;
+    if (!slot_copy_is(&data->previous, node->name, generation)) {
+        record_release(&slot_copy_type, &data->previous);
+        data->previous = (struct slot_copy){.node = str_copy(node->name),
+                                            .node_joined_ms = node->joined_ms,
+                                            .generation = generation};
+    }
+    if (slot_copy_has(&data->previous, target))
+        return;
+    LIST_ADD(data->previous.targets) = str_copy(target);
+    data->lost_ms = apply->now_ms;
+    apply_put(apply, TABLE_SLOT_DATA, data);
+    apply_event_as(apply, EVENT_WARNING, "task", data->name,
+                   "has newer data than the restored cluster knew of: on %s in volume %s",
+                   node->name, name);
+}
+
+void slot_data_on_marked(struct apply *apply, const struct node *node, const char *key)
+{
+    struct slot_data *rows;
+    size_t n;
+    if (!slot_volume_is_name(key) || !strchr(key, '.'))
+        return;
+    const int64_t generation = strtoll(strrchr(key, '.') + 1, NULL, 10);
+    store_list(apply->store, TABLE_SLOT_DATA, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++)
+        if (slot_data_predates(&rows[i], generation) &&
+            (rows[i].slot != 0 || str_equal(rows[i].current.node, node->name)))
+            note_newer(apply, &rows[i], node, generation, key);
+    record_free_list(&slot_data_type, rows, n);
+}
+
 /* --- deleted volumes -------------------------------------------------------------------------- */
 
 static bool forget(const struct slot_data *data, struct slot_copy *copy,

@@ -85,6 +85,7 @@ int apply_storage_mark(struct apply *apply, const struct change_storage_mark *ch
     for (size_t i = 0; i < change->held_n; i++) {
         storage_marks_add(apply, node.name, change->held[i]);
         host_paths_on_marked(apply, &node, change->held[i]);
+        slot_data_on_marked(apply, &node, str_or_empty(change->held[i]));
     }
     if (store_count(apply->store, TABLE_STORAGE_MARK) > STORAGE_MARKS_MAX)
         return err_set(err, ERR_NOSPACE,

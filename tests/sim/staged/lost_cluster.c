@@ -337,6 +337,29 @@ STAGED_RUN(a_cluster_restore_from_a_file_uses_what_a_move_left_behind_if_asked_t
     expect(database_machine() == N2);
 }
 
+STAGED_RUN(a_cluster_restore_from_a_file_names_what_a_slot_wrote_after_a_failover)
+{
+    deploy_on_second("volumes: [/anonymous], x-wherry: {failover: 5s}", "");
+    succeeds(N1, "backup /server/state");
+    succeeds(N1, "node pause n1");
+    data_give_up_all();
+    machine_cut_power(N2);
+    within(60, serving("shop.db") == 1);
+    pass_time(5000);
+    const char *newer = volume_name_on(N3, "_app.db*");
+    lose_nodes(0);
+    succeeds(N1, "restore /server/state");
+    admit_node(N2, N1);
+    expect(database_machine() == N2);
+    admit_node(N3, N1);
+    within(30,
+           lines(wherry(N1, "status")->output, "app.db.1 lacks .* newer data .* %s on n3", newer));
+    succeeds(N3, "volume prune --all");
+    succeeds(N1, "volume old restore app.db");
+    within(60, serving("shop.db") == 1 && next_running("shop.db", NULL)->machine == N3);
+    within(30, !lines(wherry(N1, "status")->output, "newer data"));
+}
+
 /* Deploy as from a laptop, which has @pages in its project directory. */
 static void deploy_pages(int pages)
 {
