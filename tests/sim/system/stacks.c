@@ -375,7 +375,8 @@ static void write_volumes(const struct stack_file *file, struct buf *out)
 void stack_write(const struct stack_file *file, struct buf *out)
 {
     uint64_t used = 0;
-    buf_printf(out, "name: %s\nservices:\n", stack_names[file->stack]);
+    buf_printf(out, "name: %s\n%sservices:\n", stack_names[file->stack],
+               file->backs_up ? "x-wherry: {backup-before-deploy: true}\n" : "");
     if (file->guess) {
         buf_printf(out,
                    "  guess: {image: example/guess:1, environment: {SERVICE: "

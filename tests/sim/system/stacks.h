@@ -85,6 +85,7 @@ struct stack_file {
     bool is_network_open; /* its second network is not internal */
     int guess; /* if not 0, the file has nothing but a try at what the tenant must not get */
     struct service_file services[SERVICES];
+    bool backs_up; /* it has backup-before-deploy */
 };
 
 extern const char *const stack_names[STACKS];

@@ -278,6 +278,7 @@ static struct step *add_step(struct author *a, const struct action *action)
     *step = (struct step){.action = action, .machine = below(a, NODES), .about.stack = a->stack};
     if (action->effects & WITH_FILE)
         step->file = draw_next_file(a, a->stack);
+    step->file.backs_up = a->theme->backs_up;
     step->file.is_pushed = action->group == GIT;
     step->about.service = action->needs & A_JOB ? JOB : ONE_OF(a, roles);
     const int once = step->file.services[MIGRATE].present ? MIGRATE : JOB;
@@ -325,7 +326,7 @@ static const struct action *find_action(struct author *a, const char *start, con
         for (const struct action *action = tables[i]; action->text; action++)
             if ((start ? str_starts(action->text, start)
                        : action->effects & CREATES && str_equal(action->thing, thing)) &&
-                below(a, ++n) == 0)
+                (!action->needs_deploy_backup || a->theme->backs_up) && below(a, ++n) == 0)
                 found = action;
     check(found);
     return found;
@@ -517,7 +518,8 @@ static void add_random_step(struct author *a)
 static void choose_actions(struct author *a, const struct action *table, const int *percent)
 {
     for (const struct action *action = table; action->text; action++)
-        if (chance(a, percent[action->group] *
+        if (!action->needs_deploy_backup &&
+            chance(a, percent[action->group] *
                           (action->effects & (MOVES | RESTORES | GIVES_UP) ? 2 : 1)))
             a->actions[action->group][a->actions_n[action->group]++] = action;
 }
@@ -573,6 +575,8 @@ void story_draw(uint64_t seed, struct story *ret)
     if (theme->actions[0])
         follow_theme(&a);
     *ret = (struct story){.seed = seed};
+    if (theme->backs_up)
+        add_preparation(&a, find_action(&a, NULL, "target"), false);
     while (ret->n < STEPS)
         add_random_step(&a);
     ret->has_reflinks = chance(&a, 50);

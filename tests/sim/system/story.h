@@ -106,6 +106,7 @@ enum medium {
     IN_SNAPSHOT,
     IN_ARCHIVE,
     IN_OLD_DATA,
+    IN_DEPLOY_BACKUP, /* no rows are known to be there, because the history chooses it */
     MEDIA
 };
 
@@ -142,6 +143,7 @@ struct action {
     const char *then;     /* likewise, soon after it */
     void (*begin)(const struct step *step); /* of a fault; NULL for a command */
     void (*end)(const struct step *step);   /* NULL: begin() returns when it is over */
+    bool needs_deploy_backup;               /* only themes with backs_up draw it */
 };
 
 /* These end with a row that has no text. */

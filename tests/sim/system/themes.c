@@ -163,9 +163,25 @@ static const struct theme themes[] = {
      .is_calm = true},
     {.name = "anything", .sidecar_percent = 15},
 };
+
+/* It takes every other turn of the last theme. */
+static const struct theme upgrades = {
+    .name = "upgrades",
+    .actions = {DEPLOY, DEPLOY, DEPLOY, "rollback --with-data", "rollback --with-data",
+                "rollback --with-data", "rollback --with-data", "rollback <stack>", "stop", "start",
+                "volume move", "backup prune", "backup cancel", "the backup target", DRAIN,
+                POWER_CUT, DAEMON},
+    .features = {"backup: {dump", "failure_action: rollback", DEAF_TASK},
+    .storage = {NAMED, NAMED, NAMED, ANONYMOUS, PER_REPLICA, PROJECT},
+    .roles = ROLE(DB),
+    .defect_percent = 25,
+    .copies_percent = 20,
+    .sidecar_percent = 20,
+    .backs_up = true};
 /* clang-format on */
 
 const struct theme *theme_of(uint64_t seed)
 {
-    return &themes[seed % ARRAY_SIZE(themes)];
+    const uint64_t n = ARRAY_SIZE(themes);
+    return seed % (2 * n) == 2 * n - 1 ? &upgrades : &themes[seed % n];
 }

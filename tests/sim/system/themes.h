@@ -26,6 +26,7 @@ struct theme {
     int long_percent;             /* of the faults, which last for over half a minute; 0: few */
     bool is_calm;                 /* no fault is aimed at a command, and all faults are short */
     bool is_about_tenant;
+    bool backs_up; /* there is a target from the start, and the files have backup-before-deploy */
 };
 
 /* Return the theme of @seed. */

@@ -30,10 +30,11 @@ static bool stops_for_backup(int stack, int role)
 static void on_stopping_deploy(const struct stack_file *file, const struct step *step)
 {
     for (int role = 0; role < SERVICES; role++) {
-        if (!guarantees_may_change(file, role))
-            continue;
-        permit_stop(PERMIT_ASKED_STOP, OF_SERVICE(file->stack, role == SIDECAR ? APP : role), step);
-        if (stops_for_backup(file->stack, role))
+        const bool may_change = guarantees_may_change(file, role);
+        if (may_change)
+            permit_stop(PERMIT_ASKED_STOP, OF_SERVICE(file->stack, role == SIDECAR ? APP : role),
+                        step);
+        if ((may_change || file->backs_up) && stops_for_backup(file->stack, role))
             permit_stop(PERMIT_BACKUP_STOP, OF_SERVICE(file->stack, role), step);
     }
 }

@@ -105,7 +105,7 @@ static void on_run_step(const struct step *step)
             (effects & RETRIES &&
              histories[stack][role].failed_release <= census_release(stack, role)))
             permit_grant(PERMIT_ASKED_RETRY, OF_SERVICE(stack, role), step);
-        if (role == MIGRATE && effects & (STOPS | REMOVES))
+        if (role == MIGRATE && (effects & (STOPS | REMOVES) || step->action->needs_deploy_backup))
             permit_grant(PERMIT_ASKED_END, OF_SERVICE(stack, role), step);
     }
 }
