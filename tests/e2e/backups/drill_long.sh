@@ -35,17 +35,17 @@ loads_dump() {
 }
 test_case "a dump is loaded, and not into the server whose socket is in a volume" loads_dump
 
-# A dump is loaded with an empty search path, so the index's function no longer finds the other one.
+# The server does not check old rows again when a constraint's function changes, but a load does.
 finds_bad_dump() {
-    sql "CREATE FUNCTION inner_one(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 1';
-        CREATE FUNCTION outer_one(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT inner_one(\$1)';
-        CREATE INDEX odd ON orders (outer_one(n))" && w 1 backup now -q shop &&
-        says 'inner_one.* does not exist' w 1 backup verify && says 'backup of shop_db .* did not restore' w 1 status
+    sql "CREATE FUNCTION is_valid(int) RETURNS bool LANGUAGE sql AS 'SELECT true';
+        ALTER TABLE orders ADD CONSTRAINT odd CHECK (is_valid(n));
+        CREATE OR REPLACE FUNCTION is_valid(int) RETURNS bool LANGUAGE sql AS 'SELECT false'" && w 1 backup now -q shop &&
+        says 'violates check constraint "odd"' w 1 backup verify && says 'backup of shop_db .* did not restore' w 1 status
 }
 test_case "a dump that does not load fails the drill, and shows in the status" finds_bad_dump
 
 survives_kill() {
-    sql 'DROP INDEX odd' && w 1 backup now -q shop && w 1 backup verify -d && wait_for 60 "the scratch container" has_scratch &&
+    sql 'ALTER TABLE orders DROP CONSTRAINT odd' && w 1 backup now -q shop && w 1 backup verify -d && wait_for 60 "the scratch container" has_scratch &&
         daemon_kill 1 && daemon_start 1 && w 1 backup verify && wait_for 30 "the cleanup" not has_scratch && w 1 status
 }
 test_case "a killed daemon leaves no scratch container, and a good drill ends the problem" survives_kill

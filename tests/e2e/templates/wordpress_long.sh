@@ -54,4 +54,6 @@ test_case "it serves its first post" prints 'Hello world' site '/?rest_route=/wp
 test_case "the template's file is mounted" prints 64M w 1 exec blog.wordpress cat /usr/local/etc/php/conf.d/uploads.ini
 test_case "the dump command works" dump
 test_case "no port is published" no_published_port
+update() { sed -i 's/^  wordpress:$/&\n    stop_grace_period: 9s/' blog/compose.yaml && (cd blog && w 1 deploy -d); }
+test_case "without a backup target, an update warns and is deployed" prints 'has backup-before-deploy, but its data is not backed up' update
 finish

@@ -79,6 +79,26 @@ static void a_volumes_backup_is_refused_where_it_would_have_no_effect(void **sta
     check_faults(faults, ARRAY_SIZE(faults));
 }
 
+static void a_file_asks_for_a_backup_before_each_deploy(void **state)
+{
+#define STACK(value) "x-wherry: {backup-before-deploy: " value "}\nservices: {w: {image: i}}\n"
+    static const struct form forms[] = {
+        {"init: true", "\"backs_up\": false"},
+        {STACK("true"), "\"backs_up\": true"},
+        {STACK("false"), "\"backs_up\": false"},
+        {STACK("'${UNSET:-true}'"), "\"backs_up\": true"},
+        {STACK("'${UNSET:-false}'"), "\"backs_up\": false"},
+    };
+    static const struct form faults[] = {
+        {STACK("always"), "c.yaml:1:34: x-wherry.backup-before-deploy: 'always' must be true"},
+        {"x-wherry: {backup-before-deploy: true}",
+         "c.yaml:4:16: services.web.x-wherry: unknown key 'backup-before-deploy'"},
+    };
+    (void)state;
+    check_forms(forms, ARRAY_SIZE(forms));
+    check_faults(faults, ARRAY_SIZE(faults));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -86,6 +106,7 @@ int main(void)
         cmocka_unit_test(a_volume_has_a_schedule_or_no_backup),
         cmocka_unit_test(a_mistake_in_a_services_backup_is_named_with_its_place),
         cmocka_unit_test(a_volumes_backup_is_refused_where_it_would_have_no_effect),
+        cmocka_unit_test(a_file_asks_for_a_backup_before_each_deploy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

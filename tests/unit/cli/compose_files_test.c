@@ -254,6 +254,14 @@ static void files_go_over_each_other(void **state)
         /* "Replace value" */
         OVER("ports: ['8080:80']", "ports: !override ['8443:443']", "!8080", "8443"),
         OVER("deploy: {replicas: 7}", "deploy: !override {labels: {a: b}}", "!\"replicas\": 7"),
+        /* A key of the file's own x-wherry is changed, or kept beside another. */
+        {{{"c.yaml", "x-wherry: {backup-before-deploy: true}\nservices: {a: {image: i}}"},
+          {"+d.yaml", "x-wherry: {backup-before-deploy: false}"}},
+         {"\"backs_up\": false"}},
+        {{{"c.yaml", "services: {a: {image: i}}"},
+          {"+d.yaml", "x-wherry: {backup-before-deploy: true}"},
+          {"+e.yaml", "x-wherry: {uncloud-ports: false}"}},
+         {"\"backs_up\": true"}},
         /* Three, of which the last one sets anew what the second took away. */
         {{{"c.yaml", "services: {a: {image: i, dns: [1.1.1.1]}}"},
           {"+d.yaml", "services: {a: {dns: !reset []}}"},

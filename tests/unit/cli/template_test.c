@@ -135,6 +135,7 @@ static void dokploy_becomes_a_project(void **state)
         0);
     const struct spec *web = &project.services[0].spec, *db = &project.services[1].spec;
     assert_string_equal(project.name, "out");
+    assert_true(project.backs_up);
     assert_int_equal(strlen(variable(0, "A")), 20);
     assert_string_equal(variable(0, "B"), variable(0, "A"));
     assert_string_equal(variable(0, "URL"), "https://out.lan/x");
@@ -241,6 +242,7 @@ static void coolify_becomes_a_project(void **state)
     has(text.data, "- out.lan:8080\n        - host: api.out.lan\n          path: /api\n          "
                    "port: 9000\n\n  init:\n");
     has(text.data, "restart: \"no\"");
+    has(text.data, "\nx-wherry:\n  backup-before-deploy: true\n");
     assert_int_equal(mode_of("out/files/run.sh"), 0755);
     assert_int_equal(mode_of("out/files/dir"), 0755);
 }
