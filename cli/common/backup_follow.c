@@ -9,11 +9,14 @@
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
+#include <sys/param.h>
 #include <unistd.h>
 
 enum {
     POLL_MS = 1000,
-    PAUSE_MS = 100,     /* at least, between two polls of a busy cluster */
+    PAUSE_MS = 100, /* at least, between two polls of a busy cluster */
+    PAUSE_MAX_MS = 30000,
+    PAUSE_SHARE = 50,   /* without a terminal, a pause is this fraction of the wait so far */
     PROGRESS_MS = 3000, /* for a node to say how far it is */
     OUTAGE_MS = 120000, /* that the cluster may not answer, as during an election */
 };
@@ -179,6 +182,13 @@ static int poll_jobs(struct backup_follow *w, int64_t *index, struct err *err)
     return left;
 }
 
+/* The daemon limits the CPU time of its deploys, which hours of fast polls would use up. */
+static int64_t pause_ms(const struct backup_follow *w, int64_t waited_ms, int64_t timeout_ms)
+{
+    const int64_t slow_ms = w->progress.terminal ? 0 : MIN(waited_ms / PAUSE_SHARE, PAUSE_MAX_MS);
+    return MAX(timeout_ms > 0 ? MIN(slow_ms, timeout_ms - waited_ms) : slow_ms, PAUSE_MS);
+}
+
 static int poll_until_ended(struct backup_follow *w, int64_t timeout_ms, struct err *err)
 {
     int64_t begun_ms = clock_boot_ms(), heard_ms = begun_ms, index = 0;
@@ -198,7 +208,8 @@ static int poll_until_ended(struct backup_follow *w, int64_t timeout_ms, struct 
             if (!w->cli->quiet)
                 show_progress(w);
         }
-        usleep((left < 0 ? POLL_MS : PAUSE_MS) * 1000);
+        const int64_t sleep_ms = left < 0 ? POLL_MS : pause_ms(w, now_ms - begun_ms, timeout_ms);
+        usleep((useconds_t)sleep_ms * 1000);
     }
 }
 
@@ -292,6 +303,16 @@ void backup_follow_conclude(const struct backup_follow *w, bool detached)
     }
 }
 
+/* A deploy from git or the web UI has an alarm as its time limit, which a large backup would
+ * exceed. */
+static int wait_with_alarm_paused(struct backup_follow *w, struct err *err)
+{
+    const unsigned left_s = alarm(0);
+    const int rv = backup_follow_wait(w, left_s > 0 ? DEPLOY_BACKUP_MAX_MS : 0, err);
+    alarm(left_s);
+    return rv;
+}
+
 int backup_follow_for_deploy(struct cli *cli, const struct deploy_backup *backup,
                              int64_t *ret_index, struct err *err)
 {
@@ -302,7 +323,7 @@ int backup_follow_for_deploy(struct cli *cli, const struct deploy_backup *backup
     const struct offsite_run_request request = {
         .target = backup->target, .names = names, .names_n = backup->volumes_n};
     int rv = 0;
-    if (backup_follow_request(&w, &request, false, err) < 0 || backup_follow_wait(&w, 0, err) < 0)
+    if (backup_follow_request(&w, &request, false, err) < 0 || wait_with_alarm_paused(&w, err) < 0)
         return err_wrap(err, "nothing was deployed");
     for (size_t i = 0; i < w.jobs_n; i++) {
         const struct offsite_job_info *info = &w.jobs[i].info;

@@ -35,7 +35,8 @@ void backup_follow_release(struct backup_follow *w);
 #define cleanup_backup_follow __attribute__((cleanup(backup_follow_release)))
 
 /* Make the @backup that the plan of a deploy asks for, and show its progress and results. Set
- * *@ret_index to the deploy's backup_index. Fails if a volume could not be backed up. */
+ * *@ret_index to the deploy's backup_index. Fails if a volume could not be backed up. A pending
+ * alarm(2) is paused meanwhile, and the wait is then limited to DEPLOY_BACKUP_MAX_MS. */
 int backup_follow_for_deploy(struct cli *cli, const struct deploy_backup *backup,
                              int64_t *ret_index, struct err *err);
 

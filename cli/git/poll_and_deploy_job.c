@@ -258,6 +258,8 @@ static int run_job(struct cli *cli, const void *options, int words_n, char **wor
     if (read_order(&order, err) < 0)
         return err->code;
     git_sandbox_follow_parent();
+    if (order.kind == GIT_JOB_DEPLOY)
+        alarm(GIT_DEPLOY_MS / 1000); /* paused during a backup (cli/common/backup_follow.h) */
     proxy_clear_other_variables();
     cleanup_close int answer_fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
     if (answer_fd < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)

@@ -14,6 +14,11 @@
 
 struct offsite_item;
 
+enum {
+    /* How long a deploy that the daemon runs may wait for its backup, besides its own limit. */
+    DEPLOY_BACKUP_MAX_MS = 24 * 3600 * 1000,
+};
+
 struct saved_volume {
     char *name;     /* as in offsite_job.item */
     char *snapshot; /* "": the volume was empty, or is yet to be backed up */

@@ -47,7 +47,7 @@ enum {
     GIT_LOG_MAX = 4096,            /* bytes that are kept of a deploy's output */
     GIT_SETTINGS_MAX = 64 << 10,   /* bytes, encoded */
     GIT_CREDENTIALS_MAX = 8 << 10, /* bytes, sealed */
-    GIT_DEPLOY_MS = 3600000,       /* the timeout of a deploy, including its builds */
+    GIT_DEPLOY_MS = 3600000,       /* the timeout of a deploy, with its builds but not its backup */
 };
 
 /* The user's settings for a source. Zero means the default. */

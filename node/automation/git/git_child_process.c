@@ -9,6 +9,9 @@
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/job_pools.h"
+#include "store/deploy/deploy_backup.h"
+
+#include <signal.h>
 
 enum {
     POLL_MS = 45000,
@@ -102,6 +105,14 @@ static char *tail_of(const struct buf *output)
     return buf_take(&tail);
 }
 
+/* A deploy ends itself with an alarm, because only it knows when it waits for a backup. */
+static int64_t timeout_ms_of(enum git_job_kind kind)
+{
+    if (kind == GIT_JOB_POLL)
+        return POLL_MS;
+    return GIT_DEPLOY_MS + (kind == GIT_JOB_DEPLOY ? DEPLOY_BACKUP_MAX_MS : 0);
+}
+
 static void work(void *arg)
 {
     struct git_task *t = arg;
@@ -117,11 +128,11 @@ static void work(void *arg)
                           .program = "/proc/self/exe",
                           .normal_priority = true},
         &(struct process_io){&order, &answer, &output, .max_bytes = OUTPUT_MAX},
-        &(struct process_limits){poll ? POLL_MS : GIT_DEPLOY_MS, &t->cancel, .kill_group = true},
+        &(struct process_limits){timeout_ms_of(t->order.kind), &t->cancel, .kill_group = true},
         &err);
     if (rv == 0)
         rv = record_decode(&git_answer_type, answer.data, answer.len, true, &t->answer, &err);
-    if (rv == ERR_TIMEOUT)
+    if (rv == ERR_TIMEOUT || rv == 128 + SIGALRM)
         outcome->error = poll ? str_printf("the server did not answer within %d s", POLL_MS / 1000)
                               : str_printf("timed out after %d minutes", GIT_DEPLOY_MS / 60000);
     else if (rv < 0)

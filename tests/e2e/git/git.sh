@@ -7,6 +7,8 @@
 begin git 1
 # shellcheck source=tests/e2e/lib/git/lib.sh
 . "$top/tests/e2e/lib/git/lib.sh"
+# shellcheck source=tests/e2e/lib/offsite/restore.sh
+. "$top/tests/e2e/lib/offsite/restore.sh"
 load busybox 1
 git_server_start https
 repository private && site private v1 shop.test && push private
@@ -89,6 +91,22 @@ test_case "its stack is gone" lacks feature-cart w 1 ls
 test_case "no token of a deploy is left" lacks 'git\.' w 1 token ls
 test_case "the source is removed" w 1 git rm shop
 test_case "its stack stays" serves shop.test v3
+
+saving() { # saving VERSION
+    cat >"$work/saved/compose.yaml" <<YAML && push saved
+x-wherry: {backup-before-deploy: true}
+services:
+  a: {image: demo/busybox:1, command: "sh -c 'echo $1 >/data/v; exec sleep 1d'", stop_signal: KILL, volumes: [data:/data],
+      deploy: {update_config: {monitor: 100ms}}}
+volumes: {data: {}}
+YAML
+}
+backs_up_first() {
+    use_target directory && repository saved && saving v1 && w 1 git add saved "$https/saved" "${trust[@]}" --token-stdin <"$server/token" &&
+        saving v2 && w 1 git sync saved && prints '^2 .*backed up first' w 1 history saved &&
+        outputs v1 offsite_restic directory "$LAB_RUN/key" dump --path /volumes/saved_data latest /volumes/saved_data/data/v && w 1 git rm saved
+}
+test_case "with backup-before-deploy, a commit is deployed after a backup" backs_up_first
 
 host_entry 1
 "${entry[@]}" python3 "$top/tests/e2e/lib/registries/connect_proxy.py" 5447 "$LAB_RUN/proxy.log" >/dev/null 2>&1 &

@@ -2,7 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # An update, as the web UI sends it, of a stack that the command line deployed: it keeps all that it
 # does not change, or it is refused.
+# shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/e2e/lib/offsite/restore.sh
+. "$top/tests/e2e/lib/offsite/restore.sh"
 begin update 1
 export XDG_CACHE_HOME=$LAB_RUN/cache XDG_CONFIG_HOME=$LAB_RUN/config
 load busybox 1
@@ -109,4 +112,15 @@ test_case "but not those of a stack with access to its node" has '^\["",".*files
     jq -c '[.text, .problem]' <(as "$deployer" open_files host)
 test_case "nor an update of it" has 'files requires the admin role' as "$deployer" update '.stack = "host" | .revision = 1'
 test_case "files that are too large are deployed, and the editor says so" has 'too large to store' open_files large
+
+paste_saving() { # paste_saving VERSION
+    update "{stack: \"saved\", deploy: true, text: ({\"x-wherry\": {\"backup-before-deploy\": true}, volumes: {data: {}}, services: {a: {
+        image: \"demo/busybox:1\", command: \"sh -c 'echo $1 >/data/v; exec sleep 1d'\", stop_signal: \"KILL\", volumes: [\"data:/data\"]}}} | tojson)}"
+}
+backs_up_first() {
+    use_target directory && has 'status 0' paste_saving v1 && soon outputs v1 w 1 exec saved.a cat /data/v &&
+        has 'status 0.*saved_data: saved to default' paste_saving v2 && prints '^2 .*backed up first' w 1 history saved &&
+        outputs v1 offsite_restic directory "$LAB_RUN/key" dump --path /volumes/saved_data latest /volumes/saved_data/data/v
+}
+test_case "with backup-before-deploy, a pasted file is deployed after a backup" backs_up_first
 finish

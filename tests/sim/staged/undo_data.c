@@ -271,3 +271,36 @@ STAGED_RUN(undo_data_is_for_admins_but_a_tenant_gets_the_backup)
     exits(6, N1, WITH_DATA " -H 10.0.0.1 --token %s", token);
     expect(count_release(2) == 1);
 }
+
+/* The daemon gives each of these deploys an hour. */
+STAGED_RUN(undo_data_lets_a_slow_backup_outlast_the_limit_of_git_and_the_web_ui)
+{
+#define SLOW_STACK(db, release)                                                                    \
+    "x-wherry: {backup-before-deploy: true}\nvolumes: {data: {}}\nservices:\n"                     \
+    "  db: {image: db, environment: {SERVICE: " db "}, volumes: ['data:/named']}\n"                \
+    "  web: {image: web, environment: {SERVICE: web, RELEASE: " #release "}}\n"
+    const int64_t backup_ms = 61 * 60000;
+    form_cluster_of(1);
+    succeeds(N1, "backup target set /server/backups --key-out /server/key --schedule off");
+    const char *token = must_succeed(user_command_run(N1, "token create -q --role admin"));
+    git_push("app", NULL, SLOW_STACK("shop.db", 1));
+    succeeds(N1, "git add --interval 24h app https://git.test/app");
+    compose(".", SLOW_STACK("wiki.db", 1));
+    succeeds(N1, "browser %s deploy pasted", token);
+    within(60, serving("web") == 2);
+    pass_time(11000);
+
+    world->target_busy_ms = world->now_ms + backup_ms;
+    git_push("app", NULL, SLOW_STACK("shop.db", 2));
+    compose(".", SLOW_STACK("wiki.db", 3));
+    struct user_command *sync = wherry_start(N1, "git sync app");
+    struct user_command *browser = wherry_start(N1, "browser %s deploy pasted", token);
+    sync->dies_ms = browser->dies_ms = world->now_ms + 2 * backup_ms;
+    pass_time(backup_ms - 1000);
+    expect(count_release(1) == 2);
+    expect(wherry_await(browser)->status == 0);
+    expect(wherry_await(sync)->status == 0);
+    within(60, count_release(2) == 1 && count_release(3) == 1);
+    expect(lines(succeeds(N1, "history app"), "^2 .*backed up first") == 1);
+    expect(lines(succeeds(N1, "history pasted"), "^2 .*backed up first") == 1);
+}

@@ -10,6 +10,7 @@ static void step_child(struct child *child, struct user_command **command)
     const bool orphaned = !daemon->pid || daemon->life != child->life;
     if (child->state == CHILD_WANTED && !orphaned && user_command_has_room()) {
         *command = user_command_start(child->machine, child->directory, child->command);
+        child->process = (*command)->process;
         child->state = CHILD_RUNNING;
     }
     if (*command && (*command)->process && (orphaned || child->state == CHILD_CANCELED))

@@ -91,6 +91,8 @@ int view_check(struct err *err)
 static int reach(const struct restic *r, struct err *err)
 {
     fiber_sleep(world_below(CALL_MAX_MS));
+    while (world->now_ms < world->target_busy_ms && !(r->cancel && atomic_load(r->cancel)))
+        fiber_sleep(CALL_MAX_MS);
     if (r->cancel && atomic_load(r->cancel))
         return err_set(err, ERR_CANCELED, "canceled");
     if (world->target_away)

@@ -10,6 +10,7 @@
 #include "base/sandbox/sandbox.h"
 
 #include <sched.h>
+#include <signal.h>
 #include <sys/mount.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -49,6 +50,11 @@ static void cancel_child(struct child *c)
     world->children_changed = true;
 }
 
+static bool alarm_has_rung(const struct child *c)
+{
+    return c->alarm_ms && world->now_ms >= c->alarm_ms;
+}
+
 int process_communicate(const struct process *p, const struct process_io *io,
                         const struct process_limits *limits, struct err *err)
 {
@@ -59,12 +65,17 @@ int process_communicate(const struct process *p, const struct process_io *io,
     cleanup_free char *output = str_printf("%s/fd1", c->directory);
     check(file_write_fast(input, io->input->data, io->input->len, 0600, err) == 0);
     check(file_write_fast(output, "", 0, 0600, err) == 0);
+    const int64_t end_ms = limits->timeout_ms ? world->now_ms + limits->timeout_ms : INT64_MAX;
     for (; c->state != CHILD_ENDED; fiber_sleep(POLL_MS))
-        if (atomic_load(limits->cancel))
+        if (atomic_load(limits->cancel) || world->now_ms >= end_ms || alarm_has_rung(c))
             cancel_child(c);
     file_read(output, OUTPUT_MAX, io->out, NULL);
     c->state = CHILD_NONE;
-    return atomic_load(limits->cancel) ? err_set(err, ERR_CANCELED, "canceled") : c->status;
+    if (atomic_load(limits->cancel))
+        return err_set(err, ERR_CANCELED, "canceled");
+    if (world->now_ms >= end_ms)
+        return err_set(err, ERR_TIMEOUT, "%s did not exit in time", p->argv[0]);
+    return alarm_has_rung(c) ? 128 + SIGALRM : c->status;
 }
 
 pid_t process_start(const struct process *p, int detached, struct err *err)
@@ -90,6 +101,8 @@ pid_t waitpid(pid_t pid, int *ret_status, int options)
         return (pid_t)syscall(SYS_wait4, pid, ret_status, options, NULL);
     struct child *c = &world->children[pid - FIRST_PID];
     for (; c->state != CHILD_ENDED; fiber_sleep(1)) {
+        if (alarm_has_rung(c))
+            cancel_child(c);
         if (options & WNOHANG)
             return 0;
         cancel_child(c);
@@ -101,6 +114,19 @@ pid_t waitpid(pid_t pid, int *ret_status, int options)
 }
 
 /* --- in the child ----------------------------------------------------------------------------- */
+
+/* By the simulated clock. Commands that a user types set none. */
+unsigned alarm(unsigned seconds)
+{
+    for (struct child *c = world->children; c < world->children + CHILDREN; c++) {
+        if (c->state != CHILD_RUNNING || c->process != me)
+            continue;
+        const int64_t left_ms = c->alarm_ms ? c->alarm_ms - world->now_ms : 0;
+        c->alarm_ms = seconds ? world->now_ms + INT64_C(1000) * seconds : 0;
+        return left_ms > 0 ? (unsigned)((left_ms + 999) / 1000) : 0;
+    }
+    return 0;
+}
 
 int sandbox_enter(const struct sandbox *box, struct err *err)
 {

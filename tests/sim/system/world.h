@@ -237,6 +237,8 @@ struct child {
     int64_t life; /* of the daemon */
     char directory[32];
     char command[16]; /* of wherry */
+    const struct sim_process *process;
+    int64_t alarm_ms; /* when its alarm(2) ends it; 0: never */
     int status;
 };
 
@@ -253,7 +255,8 @@ struct world {
     int crash_points_left; /* until the one that the coordinator waits for; 0: none */
     int crash_machine;     /* that has reached it */
     bool registry_away, target_away, target_damaged;
-    char missing_tag[48]; /* that no image has been pushed under; "": none */
+    int64_t target_busy_ms; /* until then, calls of restic take their time */
+    char missing_tag[48];   /* that no image has been pushed under; "": none */
     unsigned char latest_pushes;
     bool downloading;          /* every container is sending a response */
     unsigned failing_permille; /* of the calls that create or start something */
