@@ -86,6 +86,7 @@ sanitized-programs:
 	$(MAKE) $(QUICK_SAN) $(addprefix build/san-quick/,bin/wherry tests/sim/story_client)
 
 # What a part runs after its scripts.
+AFTER_backups = RELEASE=0.10.0 tests/run_scripts.sh $(call scripts,e2e/backups/old_releases_long)
 AFTER_docker = BACKEND=legacy tests/run_scripts.sh tests/e2e/network/beside_docker.sh
 AFTER_boot = BUILDS=1 tests/vm/check.sh
 AFTER_lxc = LAB_LXC=1 tests/run_scripts.sh $(call scripts,e2e/services/app e2e/volumes/volume e2e/ingress/ingress e2e/builds/build)
