@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/time/clock.h"
+#include "runtime/common/internal.h"
 #include "runtime/volume/volume.h"
 
 #include <sys/stat.h>
@@ -17,6 +18,30 @@ static char *note_path(const struct runtime *rt, const char *name)
 {
     cleanup_free char *relative = str_printf(".old/%s", name);
     return volume_folder(rt, relative);
+}
+
+static char *spare_dir(const struct runtime *rt, const char *name)
+{
+    return str_printf("%s/old-notes/%s", rt->data_dir, name);
+}
+
+/* It is named by the volume's inode, because it stays if the disk of the volumes is replaced.
+ * Returns NULL if there is no such volume. */
+static char *spare_path(const struct runtime *rt, const char *name)
+{
+    cleanup_free char *volume = volume_folder(rt, name);
+    cleanup_free char *directory = spare_dir(rt, name);
+    struct stat st;
+    return lstat(volume, &st) < 0 ? NULL
+                                  : str_printf("%s/%" PRIu64, directory, (uint64_t)st.st_ino);
+}
+
+static int remove_spare(const struct runtime *rt, const char *name, struct err *err)
+{
+    cleanup_free char *directory = spare_dir(rt, name);
+    if (!file_exists(directory))
+        return 0;
+    return file_remove_tree(directory, err) < 0 ? err->code : file_sync_parent(directory, err);
 }
 
 char *old_data_name(const struct runtime *rt, const char *volume)
@@ -58,9 +83,17 @@ int old_data_write(const struct runtime *rt, const char *name, const struct old_
     cleanup_free char *directory = note_path(rt, "");
     cleanup_free char *path = note_path(rt, name);
     record_encode(&old_note_type, note, &bytes);
-    if (file_mkdirs(directory, 0700, err) < 0)
-        return err->code;
-    return file_write(path, bytes.data, bytes.len, 0600, err);
+    struct err why;
+    if (file_mkdirs(directory, 0700, &why) == 0 &&
+        file_write(path, bytes.data, bytes.len, 0600, &why) == 0)
+        return remove_spare(rt, name, err);
+    cleanup_free char *spare =
+        why.code == ERR_NOSPACE && note->was_copied ? spare_path(rt, name) : NULL;
+    cleanup_free char *spares = spare_dir(rt, name);
+    if (!spare)
+        return err_set_from(err, &why, why.code, "%s", why.msg);
+    return file_mkdirs(spares, 0700, err) < 0 ? err->code
+                                              : file_write(spare, bytes.data, bytes.len, 0600, err);
 }
 
 size_t old_data_stem(const char *name)
@@ -83,12 +116,14 @@ bool old_data_is_of_layer(const char *name)
 void old_data_read(const struct runtime *rt, const char *name, struct old_note *ret)
 {
     cleanup_free char *path = note_path(rt, name);
+    cleanup_free char *spare = spare_path(rt, name);
     cleanup_free char *directory = volume_folder(rt, name);
     cleanup_buf struct buf bytes = BUF_INIT;
     const size_t stem = old_data_stem(name);
     struct err ignored;
     struct stat st;
-    if (file_read(path, NOTE_BYTES_MAX, &bytes, &ignored) == 0 &&
+    if (file_read(spare && file_exists(spare) ? spare : path, NOTE_BYTES_MAX, &bytes, &ignored) ==
+            0 &&
         record_decode(&old_note_type, bytes.data, bytes.len, false, ret, &ignored) == 0)
         return;
     const char *reason = stem == 0                             ? "its services use another copy"
@@ -106,4 +141,5 @@ void old_data_forget(const struct runtime *rt, const char *name)
 {
     cleanup_free char *path = note_path(rt, name);
     unlink(path);
+    remove_spare(rt, name, &(struct err){0});
 }

@@ -4,7 +4,8 @@
  *
  * Such data is an ordinary volume that no service mounts, so users can look into it and back it up.
  * A note in DATA_DIR/volumes/.old says what it was and why it is there. Only a user deletes it.
- * Blocking; any thread.
+ * A volume may be moved off a data disk that has no room for its note. That goes into
+ * DATA_DIR/old-notes instead. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_OLD_DATA_H
 #define WHERRY_RUNTIME_VOLUME_OLD_DATA_H

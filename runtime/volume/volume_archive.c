@@ -17,6 +17,7 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum {
@@ -144,6 +145,10 @@ int volume_archive_read(struct runtime *rt, const struct volume_archive *archive
     cleanup_close int batch_fd = dir < 0 ? -1 : memfd_create("items", MFD_CLOEXEC);
     if (batch_fd < 0)
         return err_errno(err, errno, "open %s", path);
+    /* Its files take about as much room, or more if it is compressed. on_items() finds that out. */
+    struct stat st;
+    if (fstat(archive->fd, &st) == 0 && volume_check_room(rt, st.st_size, err) < 0)
+        return err->code;
     if (check_digest(archive, err) < 0 || file_mkdirs(empty, 0755, err) < 0)
         return err->code;
     struct archiving a = {

@@ -4,15 +4,18 @@
  *
  *     find a state that has the stack ─► try all changes on a copy ─► propose them one by one
  *
- * The restores come before the deploy, so that no task starts on an empty volume.
+ * The restores come before the deploy, so that no task starts on an empty volume. Instead of the
+ * last step, a dry run checks this node's disks, and then asks each other node that gets a volume.
  */
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/api/backup/restore_api_helpers.h"
 #include "node/api/deploy/stored_project_access.h"
+#include "node/backup/restore/check_stack_restore.h"
 #include "node/backup/restore/plan_stack_data_restores.h"
 #include "node/backup/state/offsite_state.h"
+#include "node/cluster/call/elsewhere.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
@@ -23,6 +26,7 @@
 
 enum {
     STATES_MAX = 60, /* that are searched for a stack that was removed */
+    CHECK_WAIT_MS = 60000,
 };
 
 struct restoring {
@@ -35,6 +39,10 @@ struct restoring {
     struct change *changes;
     size_t changes_n, proposed;
     size_t deploy_at; /* in @changes; the restores are the one before */
+    /* Of a dry run. */
+    struct store *foreseen;
+    struct stack_restore_check check;
+    size_t asked; /* of check.others */
     struct err err;
 };
 
@@ -61,6 +69,11 @@ static void finish(struct restoring *w, struct store *store)
     for (size_t i = 0; i < w->changes_n; i++)
         change_release(&w->changes[i]);
     free(w->changes);
+    free(w->check.others);
+    if (w->foreseen) {
+        store_free(w->foreseen);
+        store_free(w->check.foreseen);
+    }
     record_release(&change_offsite_restore_type, &w->restores);
     stack_copy_wipe(&w->copy);
     offsite_state_release(&w->state);
@@ -246,6 +259,77 @@ static void propose_next(struct restoring *w)
                        change->body, NULL, PROPOSE_TIMEOUT_MS, on_proposed, w);
 }
 
+/* --- a dry run -------------------------------------------------------------------------------- */
+
+static void ask_next_node(struct restoring *w);
+
+/* Say which node @why is about. */
+static void take_answer(struct restoring *w, int64_t node_id, const struct err *why)
+{
+    cleanup_of(node) struct node node = {0};
+    store_get(w->foreseen, TABLE_NODE, node_id, &node);
+    w->err = *why;
+    if (why->code != 0)
+        err_wrap(&w->err, "%.40s", str_or_empty(node.name));
+}
+
+static void on_node_checked(void *arg, const struct err *err, const struct reply *reply)
+{
+    struct restoring *w = arg;
+    const int64_t node_id = w->check.others[w->asked++];
+    struct err why = *err;
+    if (why.code == 0)
+        reply_get_err(reply, &why);
+    take_answer(w, node_id, &why);
+    /* The restore itself would wait for that node. */
+    if (err->code != 0) {
+        LIST_ADD(w->copy.notes) = str_printf("the room was not checked on %s", w->err.msg);
+        w->err = (struct err){0};
+    }
+    ask_next_node(w);
+}
+
+static void ask_next_node(struct restoring *w)
+{
+    if (w->err.code == 0 && (w->call->daemon->stopping || w->call->over))
+        err_set(&w->err, ERR_UNAVAILABLE, "the request was canceled");
+    if (w->err.code != 0 || w->call->from != 0 || w->asked == w->check.others_n)
+        finish(w, w->foreseen);
+    else
+        call_also_ask(w->call, w->check.others[w->asked], &w->request, CHECK_WAIT_MS,
+                      on_node_checked, w);
+}
+
+static void work_check(void *arg)
+{
+    struct restoring *w = arg;
+    stack_restore_check_run(&w->check, &w->err);
+}
+
+static void done_check(void *arg)
+{
+    struct restoring *w = arg;
+    const struct err why = w->err;
+    if (w->call->from == 0)
+        take_answer(w, w->check.node_id, &why);
+    ask_next_node(w);
+}
+
+/* Takes @foreseen. */
+static void begin_check(struct restoring *w, struct store *foreseen)
+{
+    struct daemon *d = w->call->daemon;
+    w->foreseen = foreseen;
+    w->check = (struct stack_restore_check){.rt = d->runtime,
+                                            .node_id = d->id,
+                                            .foreseen = store_copy(foreseen),
+                                            .restores = &w->restores,
+                                            .search = &w->search};
+    offsite_jobs_run(d, work_check, done_check, w);
+}
+
+/* --- the call --------------------------------------------------------------------------------- */
+
 static void done_find(void *arg)
 {
     struct restoring *w = arg;
@@ -259,7 +343,11 @@ static void done_find(void *arg)
     struct store *copy = store_copy(d->store);
     for (size_t i = 0; i < w->changes_n && w->err.code == 0; i++)
         foresee_apply(copy, daemon_now_ms(d), w->changes[i].kind, w->changes[i].body, &w->err);
-    if (w->err.code != 0 || w->request.dry_run)
+    if (w->err.code == 0 && w->request.dry_run) {
+        begin_check(w, copy);
+        return;
+    }
+    if (w->err.code != 0)
         finish(w, copy);
     else
         propose_next(w);

@@ -14,6 +14,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -144,7 +145,7 @@ static void run_copy_out(struct container_job *job)
     }
     struct copy_form form = {*str_or_empty(r->name) ? r->name : NULL, r->bare};
     if (container_copy_out_as(job->runtime, job->target.id, str_or_empty(r->path), form, fd,
-                              container_job_room(job), container_job_progress, job,
+                              MAX(container_job_room(job), 0), container_job_progress, job,
                               &job->err) == 0 &&
         fstat(fd, &st) == 0)
         job->size = st.st_size;

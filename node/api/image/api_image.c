@@ -133,7 +133,7 @@ void api_clean_uploads(struct daemon *d)
     clean_uploads(dir, true);
 }
 
-static int check_room(const char *dir, bool first, struct err *err)
+static int check_room(const char *dir, bool first, int64_t received, struct err *err)
 {
     struct statvfs fs;
     if (first && clean_uploads(dir, false) >= UPLOADS_MAX)
@@ -142,10 +142,11 @@ static int check_room(const char *dir, bool first, struct err *err)
     if (statvfs(dir, &fs) < 0)
         return err_errno(err, errno, "stat %s", dir);
     if ((uint64_t)fs.f_bavail * fs.f_frsize < UPLOAD_LEAVES_FREE)
-        return err_set(
-            err, ERR_NOSPACE,
-            "the disk of %s has only %llu MB free; free up space (see 'wherry image rm')", dir,
-            (unsigned long long)(((uint64_t)fs.f_bavail * fs.f_frsize) >> 20));
+        return err_set(err, ERR_NOSPACE,
+                       "not enough space in %.100s for the upload: it needs the archive's size "
+                       "plus %d MB, and %" PRId64 " MB were free (see 'wherry image rm')",
+                       dir, UPLOAD_LEAVES_FREE >> 20,
+                       ((int64_t)(fs.f_bavail * fs.f_frsize) + received) >> 20);
     return 0;
 }
 
@@ -186,8 +187,13 @@ static void work_piece(void *arg)
     struct piece *p = arg;
     cleanup_free char *dir = str_printf("%s/upload", p->call->daemon->data_dir);
     cleanup_free char *path = str_printf("%s/%s", dir, p->id);
-    if (file_mkdirs(dir, 0700, &p->err) == 0 && check_room(dir, p->first, &p->err) == 0)
+    struct stat st;
+    const int64_t received = stat(path, &st) == 0 ? st.st_size : 0;
+    if (file_mkdirs(dir, 0700, &p->err) == 0 && check_room(dir, p->first, received, &p->err) == 0)
         write_piece(path, &p->request, p->first, &p->err);
+    /* No client goes on after this, and the part would keep the disk full for an hour. */
+    if (p->err.code == ERR_NOSPACE)
+        unlink(path);
 }
 
 static void done_piece(void *arg)

@@ -7,16 +7,39 @@
 #include "node/api/volume/api_replication.h"
 #include "node/common/daemon.h"
 #include "node/frontend/session/container_job.h"
+#include "runtime/common/tree_size.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_archive.h"
+#include "runtime/volume/volume_snapshot.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 enum {
     FORWARD_MS = 30000,
 };
+
+/* The archive's size is known only once it is written, so the amount is an estimate. */
+static void explain_no_room(struct container_job *job, int64_t room_bytes)
+{
+    const struct volume_copy_request *r = job->request;
+    cleanup_free char *path = NULL;
+    struct tree_size size = {0};
+    if (*str_or_empty(r->snapshot)) {
+        if (volume_snapshot_path(job->runtime, r->volume, r->snapshot, &path, &(struct err){0}) < 0)
+            return;
+    } else {
+        cleanup_free char *folder = volume_folder(job->runtime, r->volume);
+        path = str_printf("%s/.", folder); /* old data may be a link */
+    }
+    tree_size_add(path, NULL, &size);
+    err_set(&job->err, ERR_NOSPACE,
+            "not enough space in %.*s for the archive: about %" PRId64 " MB more is needed",
+            (int)MIN(strrchr(job->upload_path, '/') - job->upload_path, 130), job->upload_path,
+            (MAX(size.bytes - room_bytes, 0) >> 20) + 1);
+}
 
 static void run_pack(struct container_job *job)
 {
@@ -25,13 +48,17 @@ static void run_pack(struct container_job *job)
         open(job->upload_path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     struct stat st;
     if (fd < 0) {
-        err_errno(&job->err, errno, "create a file for the archive");
+        if (err_errno(&job->err, errno, "create a file for the archive") == ERR_NOSPACE)
+            explain_no_room(job, container_job_room(job));
         return;
     }
     const struct volume_archive archive = {fd, NULL, container_job_progress, job};
-    if (volume_archive_write(job->runtime, r->volume, r->snapshot, &archive,
-                             container_job_room(job), &job->err) == 0 &&
-        digest_file_text(fd, job->digest, &job->err) == 0 && fstat(fd, &st) == 0)
+    const int64_t room_bytes = container_job_room(job);
+    const int rv =
+        volume_archive_write(job->runtime, r->volume, r->snapshot, &archive, room_bytes, &job->err);
+    if (rv == ERR_NOSPACE)
+        explain_no_room(job, room_bytes);
+    if (rv == 0 && digest_file_text(fd, job->digest, &job->err) == 0 && fstat(fd, &st) == 0)
         job->size = st.st_size;
 }
 

@@ -81,9 +81,16 @@ int restore_origin_finish_move(struct restore_work *work, struct err *err)
                            &(struct transfer_watch){on_percent, work}, err);
 }
 
+char *restore_origin_upload(const struct restore_work *work)
+{
+    return work->in.row.origin == ORIGIN_ARCHIVE
+               ? str_printf("%s/upload/%s", work->rt->data_dir, work->in.row.source)
+               : NULL;
+}
+
 static int fetch_archive(struct restore_work *work, const char *path, struct err *err)
 {
-    cleanup_free char *upload = str_printf("%s/upload/%s", work->rt->data_dir, work->in.row.source);
+    cleanup_free char *upload = restore_origin_upload(work);
     cleanup_close int fd = open(upload, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0)
         return err_set(err, ERR_NOTFOUND,

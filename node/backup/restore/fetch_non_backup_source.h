@@ -20,4 +20,7 @@ int restore_origin_fetch(struct restore_work *work, const char *path, struct err
  * stopped the tasks that use it. */
 int restore_origin_finish_move(struct restore_work *work, struct err *err);
 
+/* Return the path of the uploaded archive, which the caller frees, or NULL for other origins. */
+char *restore_origin_upload(const struct restore_work *work);
+
 #endif

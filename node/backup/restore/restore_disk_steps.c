@@ -17,6 +17,7 @@
 #include "runtime/volume/annex.h"
 #include "runtime/volume/container_dir_to_volume.h"
 #include "runtime/volume/data_loss_guard.h"
+#include "runtime/volume/immutable_files.h"
 #include "runtime/volume/old_data.h"
 #include "runtime/volume/project_files_sync.h"
 #include "runtime/volume/replace_directory_contents.h"
@@ -440,25 +441,6 @@ static int fetch_volume(struct restore_work *work, const struct restic_snapshot 
     return mark(work, FETCHED, work->loads ? database : "", err);
 }
 
-static int create_work_dir(const struct restore_work *work, struct err *err)
-{
-    cleanup_free char *name = restore_work_name(&work->in.row);
-    cleanup_free char *dir = path_of(work, "");
-    cleanup_free char *top = work_dir(work->rt, "");
-    if (retire(work->rt, name, err) < 0 || file_mkdirs(top, 0700, err) < 0 ||
-        file_mkdirs(dir, 0700, err) < 0 || file_sync_parent(top, err) < 0)
-        return err->code != ERR_NOSPACE
-                   ? err->code
-                   : err_set(err, ERR_NOSPACE,
-                             "not enough space in %.130s: the restore's records need 1 MB", top);
-    /* The state forgets the name if the service is removed before the exchange, or before its undo.
-     */
-    if (file_volume_is_in_place(&work->in.volume) &&
-        mark(work, ENTRY, replaced_entry(&work->in), err) < 0)
-        return err->code;
-    return file_sync_parent(dir, err);
-}
-
 /* Only a user's directory can have an annex: other mounts come and go with their tasks. A database
  * would not start on a directory that has one. */
 static int choose_room(const struct restore_work *work, struct restic_size size,
@@ -474,7 +456,37 @@ static int choose_room(const struct restore_work *work, struct restic_size size,
         .may_be_less = size.may_be_less,
         .allows_annex = key && *key == '/',
         .allows_annex_inside = !*str_or_empty(work->in.row.service)};
-    return restore_room_choose(&room, ret_uses_annex, err);
+    cleanup_free char *volumes = volume_folder(work->rt, "");
+    if (restore_room_choose(&room, ret_uses_annex, err) < 0)
+        return err->code;
+    return immutable_files_check(&room.exchange, *ret_uses_annex ? NULL : volumes, err);
+}
+
+/* If the files of @size do not fit either, that is the amount that the user has to know. */
+static int explain_full_disk(const struct restore_work *work, struct restic_size size,
+                             const char *top, struct err *err)
+{
+    if (size.bytes > 0 && choose_room(work, size, &(bool){false}, err) < 0)
+        return err->code;
+    return err_set(err, ERR_NOSPACE, "not enough space in %.130s: the restore's records need 1 MB",
+                   top);
+}
+
+static int create_work_dir(const struct restore_work *work, struct restic_size size,
+                           struct err *err)
+{
+    cleanup_free char *name = restore_work_name(&work->in.row);
+    cleanup_free char *dir = path_of(work, "");
+    cleanup_free char *top = work_dir(work->rt, "");
+    if (retire(work->rt, name, err) < 0 || file_mkdirs(top, 0700, err) < 0 ||
+        file_mkdirs(dir, 0700, err) < 0 || file_sync_parent(top, err) < 0)
+        return err->code == ERR_NOSPACE ? explain_full_disk(work, size, top, err) : err->code;
+    /* The state forgets the name if the service is removed before the exchange, or before its undo.
+     */
+    if (file_volume_is_in_place(&work->in.volume) &&
+        mark(work, ENTRY, replaced_entry(&work->in), err) < 0)
+        return err->code;
+    return file_sync_parent(dir, err);
 }
 
 static int make_room(const struct restore_work *work, struct restic_size size, struct err *err)
@@ -502,10 +514,10 @@ static int fetch_from(struct restore_work *work, const struct restic_snapshot *s
                       struct err *err)
 {
     const struct offsite_restore *row = &work->in.row;
-    struct restic_size size;
-    if (create_work_dir(work, err) < 0 ||
-        (row->kind == OFFSITE_VOLUME &&
-         (measure_backup(work, snapshot, &size, err) < 0 || make_room(work, size, err) < 0)))
+    const bool is_volume = row->kind == OFFSITE_VOLUME;
+    struct restic_size size = {0};
+    if ((is_volume && measure_backup(work, snapshot, &size, err) < 0) ||
+        create_work_dir(work, size, err) < 0 || (is_volume && make_room(work, size, err) < 0))
         return err->code;
     work->next = RESTORE_EXCHANGING;
     if (row->kind == OFFSITE_IMAGE)
@@ -590,9 +602,12 @@ static int fetch_other(struct restore_work *work, struct err *err)
     cleanup_free char *destination = destination_of(work);
     cleanup_pinned struct pinned fresh = {.fd = -1};
     const char *dir = fresh.path;
+    cleanup_free char *upload = restore_origin_upload(work);
+    struct stat st;
+    const struct restic_size size = {.bytes = upload && stat(upload, &st) == 0 ? st.st_size : 0};
     work->next = RESTORE_EXCHANGING;
     if ((!*work->transfer &&
-         (create_work_dir(work, err) < 0 || make_room_for_old_data(work, err) < 0)) ||
+         (create_work_dir(work, size, err) < 0 || make_room_for_old_data(work, err) < 0)) ||
         open_in_store(work, VOLUME_EXCHANGE_NEW, 0755, &fresh, err) < 0 ||
         (work->in.row.origin == ORIGIN_ARCHIVE && volume_take_owner(dir, destination, err) < 0))
         return err->code;
@@ -647,6 +662,9 @@ static int check_destination(const struct restore_work *work, struct err *err)
          volume_check_empty(work->rt, row->storage, err) < 0) ||
         mount_probe(dir, err) < 0 || volume_check_idle(work->rt, row->storage, dir, true, err) < 0)
         return err->code;
+    /* Before the download, it is not known where the old files will go. */
+    if (immutable_files_check(&exchange, !annex && has(work, FETCHED) ? own : NULL, err) < 0)
+        return err->code;
     return volume_exchange_check(&exchange, err);
 }
 
@@ -662,10 +680,14 @@ int restore_work_check(const struct restore_work *work, const struct restic_snap
 int restore_work_fetch(struct restore_work *work, struct err *err)
 {
     const bool is_backup = work->in.row.origin == ORIGIN_BACKUP;
-    if (check_destination(work, err) < 0 ||
-        (is_backup ? fetch_backup(work, err) : fetch_other(work, err)) < 0)
-        return err->code;
-    return check_destination(work, err);
+    cleanup_free char *upload = restore_origin_upload(work);
+    if (check_destination(work, err) >= 0 &&
+        (is_backup ? fetch_backup(work, err) : fetch_other(work, err)) >= 0)
+        return check_destination(work, err);
+    /* It would take its room for another hour. Only after this error is an import tried again. */
+    if (upload && err->code != ERR_UNAVAILABLE)
+        unlink(upload);
+    return err->code;
 }
 
 /* --- exchange

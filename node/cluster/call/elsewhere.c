@@ -24,8 +24,8 @@ static void on_reply(void *arg, const struct err *err, const struct reply *reply
         api_reply_encoded(c, reply->body);
 }
 
-/* Ask member @node what @c asks. */
-static void send_on(struct api_call *c, int64_t node, const void *request, int64_t wait_ms)
+void call_also_ask(struct api_call *c, int64_t node, const void *request, int64_t wait_ms,
+                   forward_cb cb, void *arg)
 {
     cleanup_buf struct buf body = BUF_INIT;
     record_encode(c->verb->request, request, &body);
@@ -36,7 +36,7 @@ static void send_on(struct api_call *c, int64_t node, const void *request, int64
                         .author = c->caller.name,
                         .body = {(unsigned char *)body.data, body.len}};
     int64_t wait = wait_ms > 0 ? wait_ms : 0;
-    forward_call(c->daemon->reach->forward, node, &call, wait + EXTRA_MS, on_reply, c);
+    forward_call(c->daemon->reach->forward, node, &call, wait + EXTRA_MS, cb, arg);
 }
 
 bool call_elsewhere(struct api_call *c, const char *name, const void *request, int64_t wait_ms)
@@ -54,7 +54,7 @@ bool call_elsewhere(struct api_call *c, const char *name, const void *request, i
     record_release(&node_type, &node);
     if (id == d->id)
         return false;
-    send_on(c, id, request, wait_ms);
+    call_also_ask(c, id, request, wait_ms, on_reply, c);
     return true;
 }
 
@@ -68,7 +68,7 @@ bool call_goes_on(struct api_call *c, int64_t node, const void *request, int64_t
     } else if (!d->reach->forward) {
         api_fail_with(c, ERR_UNAVAILABLE, "this node is not part of a cluster");
     } else {
-        send_on(c, node, request, wait_ms);
+        call_also_ask(c, node, request, wait_ms, on_reply, c);
     }
     return true;
 }

@@ -8,6 +8,8 @@
 #ifndef WHERRY_NODE_CLUSTER_CALL_ELSEWHERE_H
 #define WHERRY_NODE_CLUSTER_CALL_ELSEWHERE_H
 
+#include "node/cluster/peers/forward.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -22,5 +24,9 @@ bool call_elsewhere(struct api_call *c, const char *node, const void *request, i
 /* The same for a call about containers of member @node: false when that is this one, which is no
  * witness. */
 bool call_goes_on(struct api_call *c, int64_t node, const void *request, int64_t wait_ms);
+
+/* Ask @node what @c asks, for the same caller, and give its reply to @cb. @c stays unanswered. */
+void call_also_ask(struct api_call *c, int64_t node, const void *request, int64_t wait_ms,
+                   forward_cb cb, void *arg);
 
 #endif

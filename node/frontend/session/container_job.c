@@ -94,8 +94,7 @@ int64_t container_job_room(const struct container_job *job)
     struct statvfs fs;
     if (statvfs(dir, &fs) < 0)
         return 0;
-    int64_t room = (int64_t)((uint64_t)fs.f_bavail * fs.f_frsize) - LEAVES_FREE;
-    return room > 0 ? room : 0;
+    return (int64_t)((uint64_t)fs.f_bavail * fs.f_frsize) - LEAVES_FREE;
 }
 
 static int check_room(struct err *err)

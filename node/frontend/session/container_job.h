@@ -44,7 +44,7 @@ void container_job_start(struct api_call *c, const void *request,
                          const struct container_target *target, const char *upload, bool writes,
                          void (*run)(struct container_job *job));
 
-/* How many bytes @job may write and leave the disk some room. */
+/* How many bytes @job may write and leave the disk some room; negative if that is lacking. */
 int64_t container_job_room(const struct container_job *job);
 
 /* Answer container.job. */

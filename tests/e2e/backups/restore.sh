@@ -168,6 +168,17 @@ refuses() {
 }
 test_case "impossible restores are refused, and change nothing" refuses
 
+refuses_locked() { # refuses_locked ATTRIBUTE PATH OPTION...
+    local file=$LAB_DATA/2/volumes/shop_data$2 before status=0
+    before=$(tasks 1 shop.web | jq -c 'map([.id, .run])') && chattr "+$1" "$file" || return 1
+    says "$file is .*chattr -$1" w 1 volume restore shop_data --at latest "${@:3}" || status=1
+    chattr "-$1" "$file" && equal "$(tasks 1 shop.web | jq -c 'map([.id, .run])')" "$before" && return "$status"
+}
+test_case "an immutable file is named before the service stops" refuses_locked i /a
+test_case "a dry run names an append-only file" refuses_locked a /big --dry-run
+test_case "an immutable volume" refuses_locked i '' --dry-run
+test_case "and the append-only directory of a path" refuses_locked a /sub --dry-run --path sub/b
+
 sees_no_backups() {
     prints 'nothing to back up +- +- ' "$WHERRY" -H "$PREFIX.1" --token "$(w 1 token create -q --role deployer --stack none)" backup target ls
 }
