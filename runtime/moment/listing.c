@@ -11,9 +11,14 @@
 #include <limits.h>
 #include <linux/magic.h>
 #include <sys/param.h>
+#include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+
+#ifndef SYS_listxattrat
+#define SYS_listxattrat 465
+#endif
 
 enum {
     TEXT_MAX_BYTES = 512 << 20,
@@ -33,6 +38,7 @@ struct listing_walk {
     const struct listing_request *request;
     struct listing *listing;
     struct err *err;
+    bool lacks_listxattrat;
     char names[XATTR_LIST_MAX], value[XATTR_SIZE_MAX];
     _Alignas(struct dirent64) char dirents[NAMES_BUFFER_BYTES];
 };
@@ -204,11 +210,28 @@ static int add_disk(const struct listing_walk *w, const char *path, int flags,
     return 0;
 }
 
-static int read_details(struct listing_walk *w, const char *path, bool follows,
+/* Before Linux 6.13 this needs @path, which leads through /proc and takes twice as long. */
+static ssize_t list_attribute_names(struct listing_walk *w, int dir_fd, const char *name,
+                                    const char *path)
+{
+    if (!*name)
+        return listxattr(path, w->names, sizeof(w->names));
+    if (!w->lacks_listxattrat) {
+        const ssize_t n =
+            syscall(SYS_listxattrat, dir_fd, name, AT_SYMLINK_NOFOLLOW, w->names, sizeof(w->names));
+        if (n >= 0 || (errno != ENOSYS && errno != EPERM))
+            return n;
+        w->lacks_listxattrat = true;
+    }
+    return llistxattr(path, w->names, sizeof(w->names));
+}
+
+static int read_details(struct listing_walk *w, int dir_fd, const char *path,
                         struct listing_entry *entry)
 {
     struct buf *text = &w->listing->text;
-    ssize_t n = (follows ? listxattr : llistxattr)(path, w->names, sizeof(w->names));
+    const bool follows = !*listing_name(w->listing, entry);
+    ssize_t n = list_attribute_names(w, dir_fd, listing_name(w->listing, entry), path);
     if (n < 0 && errno != EOPNOTSUPP)
         return -1;
     for (const char *name = w->names; n > 0 && name < w->names + n; name += strlen(name) + 1) {
@@ -268,7 +291,7 @@ static int describe(struct listing_walk *w, int dir_fd, const struct listing_ent
     if (has_same_details(w, old, entry)) {
         buf_append(&listing->text, w->request->earlier->text.data + old->details, old->details_len);
         entry->attributes_len = old->attributes_len;
-    } else if (read_details(w, path, is_top, entry) < 0) {
+    } else if (read_details(w, dir_fd, path, entry) < 0) {
         return -1;
     }
     union directory_handle found = {.handle.handle_bytes = MAX_HANDLE_SZ};

@@ -2,6 +2,7 @@
 #include "runtime/moment/view.h"
 
 #include "base/base.h"
+#include "base/os/thread.h"
 #include "runtime/moment/moment.h"
 
 #include <dirent.h>
@@ -25,6 +26,7 @@ enum {
     WRITE_BYTES = 4096,
     REQUEST_BYTES = 2 * FUSE_MIN_READ_BUFFER,
     OPEN_FILES_MAX = 256,
+    SMALL_BYTES = 256 << 10,
     VALID_S = 365 * 24 * 3600, /* nothing ever changes */
     DISK_SHIFT = 56,           /* tells the inode numbers of inner file systems apart */
     IOPRIO_OF_THREAD = 1,
@@ -52,13 +54,18 @@ static int64_t put_reply(struct view *view, const void *data, size_t len)
     return (int64_t)len;
 }
 
+static uint64_t node_of(const struct view *view, const struct listing_entry *entry)
+{
+    return FUSE_ROOT_ID + (uint64_t)(entry - view->listing->entries);
+}
+
 static struct fuse_entry_out describe_node(const struct view *view,
                                            const struct listing_entry *entry)
 {
     const struct listing_entry seen = moment_describe(view->moment, entry);
     const unsigned minor_number = minor(seen.special);
     return (struct fuse_entry_out){
-        .nodeid = FUSE_ROOT_ID + (uint64_t)(entry - view->listing->entries),
+        .nodeid = node_of(view, entry),
         .entry_valid = VALID_S,
         .attr_valid = VALID_S,
         .attr = {.ino = seen.inode ^ (uint64_t)seen.disk << DISK_SHIFT,
@@ -150,7 +157,33 @@ static int64_t serve_attribute(struct view *view, const struct listing_entry *en
     return len > in->size ? -ERANGE : len;
 }
 
-/* Direct reads come in the program's order, and put no second copy into the page cache. */
+/* The data are in view.reply. Returns false if the kernel refuses. */
+static bool notify_kernel(struct view *view, int code, void *head, size_t head_len, size_t data_len)
+{
+    struct fuse_out_header out = {.len = (uint32_t)(sizeof(out) + head_len + data_len),
+                                  .error = code};
+    const struct iovec parts[] = {{&out, sizeof(out)}, {head, head_len}, {view->reply, data_len}};
+    return writev(view->device_fd, parts, ARRAY_SIZE(parts)) == out.len;
+}
+
+static bool is_small(const struct view *view, const struct listing_entry *entry)
+{
+    return moment_describe(view->moment, entry).size <= SMALL_BYTES;
+}
+
+/* Returns true if the page cache has all of the file now. That spares the requests to read it. */
+static bool store_in_cache(struct view *view, const struct listing_entry *entry,
+                           struct moment_file *file)
+{
+    const int64_t size = moment_describe(view->moment, entry).size;
+    struct fuse_notify_store_out store = {.nodeid = node_of(view, entry), .size = (uint32_t)size};
+    return size == 0 ||
+           (moment_read(file, view->reply, (size_t)size, 0, &(struct err){0}) == size &&
+            notify_kernel(view, FUSE_NOTIFY_STORE, &store, sizeof(store), (size_t)size));
+}
+
+/* Direct reads come in the program's order, and put no second copy into the page cache. A small
+ * file is there only while it is open. */
 static int64_t serve_open(struct view *view, const struct listing_entry *entry)
 {
     struct fuse_open_out out = {.open_flags = FOPEN_DIRECT_IO};
@@ -159,7 +192,11 @@ static int64_t serve_open(struct view *view, const struct listing_entry *entry)
     if (out.fh == OPEN_FILES_MAX || !S_ISREG(entry->mode))
         return -EMFILE;
     view->files[out.fh] = moment_open(view->moment, entry, view->draft);
-    return view->files[out.fh] ? put_reply(view, &out, sizeof(out)) : -errno;
+    if (!view->files[out.fh])
+        return -errno;
+    if (is_small(view, entry) && store_in_cache(view, entry, view->files[out.fh]))
+        out.open_flags = FOPEN_KEEP_CACHE;
+    return put_reply(view, &out, sizeof(out));
 }
 
 static int64_t serve_read(struct view *view, const struct listing_entry *entry,
@@ -179,8 +216,12 @@ static int64_t serve_read(struct view *view, const struct listing_entry *entry,
     return n < 0 ? -EIO : n;
 }
 
-static int64_t serve_release(struct view *view, const struct fuse_release_in *in)
+static int64_t serve_release(struct view *view, const struct listing_entry *entry,
+                             const struct fuse_release_in *in)
 {
+    struct fuse_notify_inval_inode_out drop = {.ino = node_of(view, entry)};
+    if (is_small(view, entry))
+        notify_kernel(view, FUSE_NOTIFY_INVAL_INODE, &drop, sizeof(drop), 0);
     if (in->fh < OPEN_FILES_MAX)
         moment_close(steal(&view->files[in->fh]));
     return 0;
@@ -219,7 +260,7 @@ static int64_t serve_request(struct view *view, const struct fuse_in_header *hea
     case FUSE_READ:
         return serve_read(view, entry, in);
     case FUSE_RELEASE:
-        return serve_release(view, in);
+        return serve_release(view, entry, in);
     case FUSE_STATFS:
         return put_reply(view, &(struct fuse_statfs_out){.st.namelen = NAME_MAX},
                          sizeof(struct fuse_statfs_out));
@@ -294,15 +335,22 @@ int view_check(struct err *err)
     return mount_fuse(S_IFDIR, &device_fd, &mount_fd, err);
 }
 
-/* Closing the device fails every request that is still waiting. */
-static void free_view(struct view *view)
+/* The kernel takes about 2 s to forget a million files, which nobody has to wait for. */
+static void *close_mount(void *arg)
 {
-    cleanup_close_fn(&view->device_fd);
+    cleanup_free struct view *view = arg;
     cleanup_close_fn(&view->mount_fd);
+    return NULL;
+}
+
+void view_free(struct view *view)
+{
+    if (!view)
+        return;
+    cleanup_close_fn(&view->device_fd);
     cleanup_close_fn(&view->stop_fd);
-    for (size_t i = 0; i < OPEN_FILES_MAX; i++)
-        moment_close(view->files[i]);
-    free(view);
+    if (view->mount_fd < 0 || !thread_start(close_mount, view))
+        close_mount(view);
 }
 
 int view_start(struct moment *moment, const struct moment_draft *draft, struct view **ret,
@@ -321,7 +369,7 @@ int view_start(struct moment *moment, const struct moment_draft *draft, struct v
     if (errnum != 0)
         rv = err_errno(err, errnum, "start a thread");
     if (rv < 0)
-        free_view(view);
+        view_free(view);
     else
         *ret = view;
     return rv;
@@ -335,9 +383,10 @@ int view_mount_fd(const struct view *view)
 int view_stop(struct view *view, struct err *err)
 {
     check(eventfd_write(view->stop_fd, 1) == 0 && pthread_join(view->thread, NULL) == 0);
-    const struct err failure = view->failure;
-    free_view(view);
-    if (failure.code != 0)
-        *err = failure;
-    return failure.code;
+    cleanup_close_fn(&view->device_fd); /* fails every request that is still waiting */
+    for (size_t i = 0; i < OPEN_FILES_MAX; i++)
+        moment_close(steal(&view->files[i]));
+    if (view->failure.code != 0)
+        *err = view->failure;
+    return view->failure.code;
 }

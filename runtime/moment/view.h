@@ -25,7 +25,10 @@ int view_start(struct moment *moment, const struct moment_draft *draft, struct v
 /* Return the detached mount of @view, for sandbox_attach(). It is borrowed. */
 int view_mount_fd(const struct view *view);
 
-/* Stop and free @view. Fails with the first error that a read has met. */
+/* Stop serving @view. Fails with the first error that a read has met. */
 int view_stop(struct view *view, struct err *err);
+
+/* Free @view, which must be stopped or NULL. It is unmounted in the background. */
+void view_free(struct view *view);
 
 #endif

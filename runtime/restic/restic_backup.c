@@ -276,7 +276,7 @@ static int save_moment(const struct restic *r, struct saving *s, const char *mar
         return err->code;
     const int rv = save(&patient, s, marker_path, marker, err);
     s->has_ended = true;
-    if (view_stop(steal(&s->view), &cause) == 0 || (rv < 0 && cause.code == ERR_CANCELED))
+    if (view_stop(s->view, &cause) == 0 || (rv < 0 && cause.code == ERR_CANCELED))
         return rv;
     *err = cause;
     return err->code;
@@ -322,10 +322,17 @@ static int read_back(const struct restic *r, const char *id, const char *marker_
     return rv;
 }
 
+/* Not earlier, because a restic that starts meanwhile would inherit the mount, and wait for it. */
+static void free_view(struct saving *s)
+{
+    view_free(s->view);
+}
+
 int restic_backup(const struct restic *r, const struct restic_backup *backup,
                   struct restic_saved *ret, struct err *err)
 {
-    struct saving s = {.backup = backup, .started_ms = clock_wall_ms()};
+    __attribute__((cleanup(free_view))) struct saving s = {.backup = backup,
+                                                           .started_ms = clock_wall_ms()};
     *ret = (struct restic_saved){0};
     int rv = check_request(backup, err);
     if (rv < 0)
