@@ -303,6 +303,7 @@ static void ask_next_node(struct restoring *w)
 static void work_check(void *arg)
 {
     struct restoring *w = arg;
+    foresee_rest(w->check.foreseen, NULL);
     stack_restore_check_run(&w->check, &w->err);
 }
 

@@ -3,7 +3,6 @@
 
 #include "base/base.h"
 #include "node/backup/restore/restore_disk_steps.h"
-#include "node/plan/foresee.h"
 #include "runtime/volume/volume_replace.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/storage/file_volume.h"
@@ -58,7 +57,6 @@ static int check_volume(struct stack_restore_check *c, const char *name, int64_t
 int stack_restore_check_run(struct stack_restore_check *c, struct err *err)
 {
     int64_t bytes = 0;
-    foresee_rest(c->foreseen, NULL);
     for (size_t i = 0; i < c->restores->restores_n; i++) {
         const struct offsite_restore *row = &c->restores->restores[i];
         if (row->kind == OFFSITE_VOLUME && check_volume(c, row->name, &bytes, err) < 0)

@@ -13,7 +13,7 @@ struct runtime;
 struct stack_restore_check {
     struct runtime *rt;
     int64_t node_id; /* this node */
-    /* A copy of the state with the stack's restores and its deploy. Its tasks get placed. */
+    /* A copy of the state with the stack's restores and its deploy, and with its tasks placed. */
     struct store *foreseen;
     const struct change_offsite_restore *restores;
     const struct backup_search *search; /* that has found their snapshots */

@@ -279,7 +279,7 @@ STAGED_RUN(undo_data_lets_a_slow_backup_outlast_the_limit_of_git_and_the_web_ui)
     "x-wherry: {backup-before-deploy: true}\nvolumes: {data: {}}\nservices:\n"                     \
     "  db: {image: db, environment: {SERVICE: " db "}, volumes: ['data:/named']}\n"                \
     "  web: {image: web, environment: {SERVICE: web, RELEASE: " #release "}}\n"
-    const int64_t backup_ms = 61 * 60000;
+    const int64_t backup_ms = INT64_C(61) * 60000;
     form_cluster_of(1);
     succeeds(N1, "backup target set /server/backups --key-out /server/key --schedule off");
     const char *token = must_succeed(user_command_run(N1, "token create -q --role admin"));
