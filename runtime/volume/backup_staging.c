@@ -2,9 +2,11 @@
 #include "runtime/volume/backup_staging.h"
 
 #include "base/base.h"
+#include "base/fs/file.h"
 #include "base/time/clock.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/file_stamps.h"
+#include "runtime/common/internal.h"
 #include "runtime/common/tree_copy.h"
 #include "runtime/container/container.h"
 #include "runtime/image/image.h"
@@ -28,9 +30,33 @@ enum {
     UNSHARED_BLOCKS_MAX = 256, /* of a copy with reflinks */
 };
 
-char *volume_capture_dir(const struct runtime *rt)
+static char *usual_dir(const struct runtime *rt)
 {
     return volume_folder(rt, ".offsite");
+}
+
+static char *spare_dir(const struct runtime *rt)
+{
+    return str_printf("%s/offsite-staging", rt->data_dir);
+}
+
+char *volume_capture_create_dir(const struct runtime *rt, const char *name, int64_t reserve_bytes,
+                                struct err *err)
+{
+    cleanup_free char *volumes = volume_folder(rt, "");
+    const bool needs_spare = file_exists(volumes) &&
+                             volume_capture_room(volumes, reserve_bytes) <= 0 &&
+                             volume_capture_room(rt->data_dir, reserve_bytes) > 0;
+    cleanup_free char *parent = needs_spare ? spare_dir(rt) : usual_dir(rt);
+    cleanup_free char *path = str_printf("%s/%s", parent, name);
+    return file_mkdirs(path, 0700, err) < 0 ? NULL : steal(&path);
+}
+
+int volume_capture_remove_dirs(const struct runtime *rt, struct err *err)
+{
+    cleanup_free char *usual = usual_dir(rt);
+    cleanup_free char *spare = spare_dir(rt);
+    return file_remove_tree(spare, err) < 0 ? err->code : file_remove_tree(usual, err);
 }
 
 static bool can_reflink(const char *from, const char *to)

@@ -4,6 +4,7 @@
  *
  * To "capture" a volume is to make such a copy. The copies are in DATA_DIR/volumes/.offsite, so
  * that they can share blocks with the volumes, and no command about volumes or snapshots sees them.
+ * If the volumes have a disk of their own and that is full, they are in DATA_DIR/offsite-staging.
  * They are not flushed to disk. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_BACKUP_STAGING_H
@@ -22,9 +23,13 @@ enum {
     VOLUME_CAPTURE_PAUSE_MAX_MS = 20000,
 };
 
-/* Return the directory for the temporary copies, which may not exist yet. The caller frees it. Does
- * not block. */
-char *volume_capture_dir(const struct runtime *rt);
+/* Create the directory @name for temporary copies, and return its path, which the caller frees, or
+ * NULL if that fails. @reserve_bytes is as for volume_capture_room(). */
+char *volume_capture_create_dir(const struct runtime *rt, const char *name, int64_t reserve_bytes,
+                                struct err *err);
+
+/* Remove all directories of volume_capture_create_dir(). */
+int volume_capture_remove_dirs(const struct runtime *rt, struct err *err);
 
 /* True when files in the directory @from can be reflinked into the directory @to, on XFS or btrfs.
  * Other file systems that have reflinks make them too slowly for a pause. */

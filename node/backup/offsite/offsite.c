@@ -268,13 +268,12 @@ static void do_sweep(void *arg)
 {
     const struct offsite *o = arg;
     const struct daemon *d = o->daemon;
-    cleanup_free char *dir = volume_capture_dir(d->runtime);
     struct err err;
     restic_drop_caches(d->runtime, (const char *const *)o->urls, o->urls_n);
     if (o->has_swept)
         return;
     offsite_state_sweep(d);
-    if (file_remove_tree(dir, &err) < 0)
+    if (volume_capture_remove_dirs(d->runtime, &err) < 0)
         log_warn("backup", "%s", err.msg);
 }
 

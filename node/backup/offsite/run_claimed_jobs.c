@@ -194,9 +194,11 @@ static void do_work(void *arg)
 {
     struct claim *claim = arg;
     struct err *err = &claim->result, ignored;
-    int rv = file_mkdirs(claim->dir, 0700, err);
-    if (rv == 0)
-        rv = claim->work(claim, err);
+    cleanup_free char *name = str_printf("%" PRId64 "-%" PRId64, claim->target.id, claim->index);
+    if (!claim->dir)
+        claim->dir =
+            volume_capture_create_dir(claim->daemon->runtime, name, claim->reserve_bytes, err);
+    int rv = claim->dir ? claim->work(claim, err) : err->code;
     for (int i = 0; i < LOCK_RACES_MAX && rv == ERR_CONFLICT && err->reason == REASON_TARGET_LOCKED;
          i++)
         rv = claim->work(claim, err);
@@ -259,7 +261,7 @@ static void do_clean(void *arg)
 {
     struct claim *claim = arg;
     struct err err;
-    if (file_remove_tree(claim->dir, &err) < 0)
+    if (claim->dir && file_remove_tree(claim->dir, &err) < 0)
         log_warn("backup", "%s", err.msg);
 }
 
@@ -321,9 +323,7 @@ static const struct claim_ops *ops_of(enum offsite_kind kind, const char *item)
 static int prepare(struct claim *claim, struct err *err)
 {
     struct daemon *d = claim->daemon;
-    cleanup_free char *parent = volume_capture_dir(d->runtime);
     cleanup_of(offsite_target) struct offsite_target target = {0};
-    claim->dir = str_printf("%s/%" PRId64 "-%" PRId64, parent, claim->target.id, claim->index);
     if (store_get(d->store, TABLE_OFFSITE_TARGET, claim->target.id, &target) == 0) {
         record_release(&offsite_target_type, &claim->target);
         record_copy(&offsite_target_type, &target, &claim->target);
