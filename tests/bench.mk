@@ -79,6 +79,7 @@ bench-backup: deps
 	$(call install,restic)
 	$(MAKE) all
 	tests/bench/backup.sh
+	tests/bench/backup_space.sh
 
 # Sleeping tasks. Both turn a swap file on while they run.
 .PHONY: bench-sleep bench-sleep-density
