@@ -17,6 +17,10 @@ struct daemon;
  * this node or is about to. */
 bool item_tasks_are_idle(const struct daemon *d, const struct offsite_item *item);
 
+/* True when the tasks on this node that could run the dump command of @item all fail again and
+ * again, and there is at least one. */
+bool item_tasks_keep_failing(const struct daemon *d, const struct offsite_item *item);
+
 /* Return a task on this node that can run the dump command of @item, or NULL. The result is
  * borrowed. If @any is true, the task need not have passed its first health check. */
 const struct agent_view *item_tasks_find_dumper(const struct daemon *d,

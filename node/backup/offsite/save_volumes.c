@@ -68,6 +68,14 @@ static int do_dump(struct claim *claim, struct err *err)
     return capture_dump(claim, s->current, err);
 }
 
+static int do_forgo_dump(struct claim *claim, struct err *err)
+{
+    struct saving *s = claim->data;
+    (void)err;
+    capture_forgo_dump(claim, s->current);
+    return 0;
+}
+
 static int do_copy(struct claim *claim, struct err *err)
 {
     struct saving *s = claim->data;
@@ -93,6 +101,11 @@ static void end(const struct saving *s, struct capture *c, const struct err *err
         report->run.method = c->is_live ? OFFSITE_LIVE : c->method;
     if (err->code == 0 && c->method == OFFSITE_NONE)
         report->run.note = str_copy("it has no data yet");
+    if (err->code == 0 && c->lacks_dump) {
+        free(report->run.note);
+        report->run.note =
+            str_printf("it has no dump, because %s keeps failing", c->job->item.dump_service);
+    }
     if (err->code != 0)
         claim_reject(c->job);
     claim_end(c->job, err);
@@ -235,6 +248,14 @@ static bool dump(struct claim *claim, struct saving *s)
         struct err err;
         if (c->job->ended || c->method != OFFSITE_DUMP || c->dump)
             continue;
+        /* It needs a backup most, and the deploy of its fix may wait for one. */
+        if (c->moment && item_tasks_keep_failing(claim->daemon, &c->job->item)) {
+            s->waiting_ms = claim->service_wait_ms = 0;
+            s->stage = STAGE_DRAFTS;
+            s->current = c;
+            claim_run(claim, do_forgo_dump);
+            return false;
+        }
         s->waiting_ms = s->waiting_ms ? s->waiting_ms : clock_boot_ms();
         if (claim->service_wait_ms == 0)
             claim->service_wait_ms = s->waiting_ms;

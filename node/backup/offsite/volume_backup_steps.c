@@ -285,6 +285,17 @@ int capture_inspect(struct claim *claim, struct capture *captures, size_t n, str
     return 0;
 }
 
+void capture_forgo_dump(struct claim *claim, struct capture *c)
+{
+    moment_free(steal(&c->moment));
+    free(steal(&c->shadows));
+    free(steal(&c->obstacle));
+    c->method = OFFSITE_SNAPSHOT;
+    begin_moment(claim, c);
+    c->needs_draft = captures_all(c) && moment_needs_draft(c->moment);
+    c->lacks_dump = true;
+}
+
 int capture_dump(struct claim *claim, struct capture *c, struct err *err)
 {
     cleanup_free char *path = path_for(claim, c, "dump");
@@ -360,7 +371,8 @@ void capture_copy(struct claim *claim, struct capture *captures, size_t n)
 {
     bool is_fresh = true;
     for (struct capture *c = captures; c < captures + n; c++) {
-        is_fresh &= !c->draft_id && !c->dump && !c->needs_hold && !c->uses_reflinks;
+        is_fresh &=
+            !c->draft_id && !c->dump && !c->lacks_dump && !c->needs_hold && !c->uses_reflinks;
         if (c->err.code == 0 && c->needs_hold && !c->in_place)
             copy_stopped(claim, c);
     }

@@ -35,6 +35,7 @@ struct capture {
     enum offsite_method method;
     bool uses_reflinks;
     bool needs_draft;
+    bool lacks_dump; /* after capture_forgo_dump() */
     bool needs_hold; /* the services that write to the volume must be stopped */
     /* No local copy can be made, usually for lack of space, so those services stay stopped until
      * the upload ends. */
@@ -66,6 +67,9 @@ void capture_wake(struct claim *claim, char *const *sleepers, size_t n);
  * service although the backup target cannot be reached. Any other failure is stored in the err
  * field of its capture. */
 int capture_inspect(struct claim *claim, struct capture *captures, size_t n, struct err *err);
+
+/* Let @capture, which has a moment, save its files without the dump. It may need a draft then. */
+void capture_forgo_dump(struct claim *claim, struct capture *capture);
 
 /* Upload the live files of @capture, so that its moment needs only what changes afterwards. */
 int capture_draft(struct claim *claim, struct capture *capture, struct err *err);
