@@ -192,6 +192,7 @@ int restic_list(const struct restic *r, const struct restic_snapshot *snapshot, 
 struct restic_size {
     int64_t bytes;
     bool may_be_less; /* this version of restic restores the holes of sparse files */
+    bool is_missing;
 };
 
 /* Work out how much room @entry of @snapshot takes when it is restored. A missing one takes none.

@@ -20,6 +20,7 @@ struct measuring {
     int64_t bytes;
     void *seen; /* "SIZE CHANGE-TIME" of large files, for tsearch(3) */
     size_t seen_n;
+    bool has_node;
 };
 
 static int compare_stamps(const void *a, const void *b)
@@ -48,6 +49,7 @@ static bool on_measured_node(void *arg, const char *line)
     struct measuring *m = arg;
     json_t *json = json_loads(line, 0, NULL);
     const int64_t size = json_integer_value(json_object_get(json, "size"));
+    m->has_node |= json_object_get(json, "path") != NULL;
     if (size > 0 && !is_another_name(m, size, json_string_value(json_object_get(json, "ctime"))))
         m->bytes += MIN(size, MEASURE_MAX_BYTES - m->bytes);
     json_decref(json);
@@ -68,6 +70,7 @@ int restic_measure(const struct restic *r, const struct restic_snapshot *snapsho
     const int rv = restic_run(&run, err);
     tdestroy(measuring.seen, free);
     if (rv == 0)
-        *ret = (struct restic_size){measuring.bytes, restic_program_is_at_least("0.15")};
+        *ret = (struct restic_size){measuring.bytes, restic_program_is_at_least("0.15"),
+                                    !measuring.has_node};
     return rv;
 }

@@ -127,6 +127,30 @@ int storage_identity_check(const struct runtime *rt, const struct storage_use *u
     return is_on_disk ? volumes_disk_check(rt, err) : 0;
 }
 
+int storage_identity_check_disk(const struct runtime *rt, const char *key, struct err *err)
+{
+    cleanup_of(identity_record) struct identity_record record = {0};
+    cleanup_free char *path = str_copy(key);
+    struct directory_probe found;
+    if (*key != '/' || !identity_record_load(rt, key, &record) || record.mount_depth == 0)
+        return 0;
+    if (probe(path, &found, err) < 0)
+        return err->code;
+    if (!find_problem(rt, &(struct storage_use){.key = path}, path, &found))
+        return 0;
+    for (char *slash; found.kind == PROBED_MISSING && (slash = strrchr(path, '/'));) {
+        *slash = '\0';
+        if (probe(*path ? path : "/", &found, err) < 0)
+            return err->code;
+    }
+    if (found.mount_depth >= record.mount_depth)
+        return 0;
+    return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, key,
+                          "the disk of %.110s is not mounted: mount it or a new one there, or run "
+                          "'wherry volume abandon PATH' first to use the disk below",
+                          key);
+}
+
 bool storage_identity_is_lost(const struct runtime *rt, const struct storage_use *use)
 {
     struct err err = {0};

@@ -49,6 +49,10 @@ char *storage_identity_path(const struct runtime *rt, const char *key);
 int storage_identity_check(const struct runtime *rt, const struct storage_use *use,
                            struct err *err);
 
+/* Fail with ERR_UNAVAILABLE if @key is a host path whose data is lost together with its disk. Files
+ * that were restored there would land on another disk, and be hidden once that one is back. */
+int storage_identity_check_disk(const struct runtime *rt, const char *key, struct err *err);
+
 /* True when storage_identity_check() fails for REASON_STORAGE_MISSING. */
 bool storage_identity_is_lost(const struct runtime *rt, const struct storage_use *use);
 

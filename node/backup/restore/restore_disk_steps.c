@@ -14,6 +14,7 @@
 #include "runtime/common/tree_copy.h"
 #include "runtime/common/tree_size.h"
 #include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/restic/restic_snapshot_paths.h"
 #include "runtime/volume/annex.h"
 #include "runtime/volume/container_dir_to_volume.h"
 #include "runtime/volume/data_loss_guard.h"
@@ -652,12 +653,14 @@ static int check_destination(const struct restore_work *work, struct err *err)
     const struct offsite_restore *row = &work->in.row;
     if (row->kind != OFFSITE_VOLUME)
         return 0;
+    cleanup_free char *key = key_of(work);
     cleanup_free char *dir = destination_of(work);
     cleanup_free char *own = path_of(work, "");
     cleanup_free char *annex = annex_of(own);
     const struct volume_exchange exchange = {
         .directory = dir, .work = own, .entry = replaced_entry(&work->in), .annex = annex};
     if (check_entry(&work->in, err) < 0 ||
+        (key && storage_identity_check_disk(work->rt, key, err) < 0) ||
         (row->needs_empty && !returns_to_old_copy(work) &&
          volume_check_empty(work->rt, row->storage, err) < 0) ||
         mount_probe(dir, err) < 0 || volume_check_idle(work->rt, row->storage, dir, true, err) < 0)
@@ -674,6 +677,8 @@ int restore_work_check(const struct restore_work *work, const struct restic_snap
     struct restic_size size;
     if (check_destination(work, err) < 0 || measure_backup(work, snapshot, &size, err) < 0)
         return err->code;
+    if (size.is_missing && *str_or_empty(work->in.row.entry))
+        return restic_layout_no_entry(work->in.row.entry, err);
     return choose_room(work, size, &(bool){false}, err);
 }
 

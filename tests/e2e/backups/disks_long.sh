@@ -190,6 +190,15 @@ names_deep_file() {
 }
 test_case "old files that must be copied to another disk are searched for an immutable one" names_deep_file
 
+refuses_without_disk() {
+    local mounted=$LAB_DATA/hidden
+    mkdir "$mounted" && w 1 stop "$stack" && mount --bind "$data" "$mounted" && umount "$data" || return 1
+    says "disk of $data is not mounted" w 2 volume restore --dry-run "$volume" --at latest &&
+        says "disk of $data is not mounted" w 2 volume restore "$volume" --at latest && equal "$(ls -A "$data")" '' &&
+        mount --bind "$mounted" "$data" && umount "$mounted" && w 2 volume restore "$volume" --at latest
+}
+test_case "a restore is refused while the directory's disk is not mounted" refuses_without_disk
+
 imports_into() { # imports_into VOLUME
     chown 1002 "$system/$1" && chmod 750 "$system/$1" && tar -C "$dir" -cf "$LAB_DATA/up.tar" up &&
         w 1 volume import --force "$1" "$LAB_DATA/up.tar" && equal "$(stat -c '%u %a' "$system/$1" "$system/$1/up" | xargs)" '1002 750 1000 2710'

@@ -174,6 +174,7 @@ refuses_locked() { # refuses_locked ATTRIBUTE PATH OPTION...
     says "$file is .*chattr -$1" w 1 volume restore shop_data --at latest "${@:3}" || status=1
     chattr "-$1" "$file" && equal "$(tasks 1 shop.web | jq -c 'map([.id, .run])')" "$before" && return "$status"
 }
+test_case "a dry run finds that the backup lacks a path" says 'no such file in the backup: nope' w 1 volume restore shop_data --at latest --path nope --dry-run
 test_case "an immutable file is named before the service stops" refuses_locked i /a
 test_case "a dry run names an append-only file" refuses_locked a /big --dry-run
 test_case "an immutable volume" refuses_locked i '' --dry-run
