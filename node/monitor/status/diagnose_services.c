@@ -162,7 +162,7 @@ static void blame_namesake(const struct looked *l, int64_t slot, int64_t node_id
                 continue;
             cleanup_free char *advice = steal(&f->advice);
             f->advice = str_printf(
-                "its data was on an earlier machine named %s, so put it on the new one; %s",
+                "if its data is on an earlier machine named %s, put it on the new one; %s",
                 copy->node_name, advice);
             return;
         }
