@@ -453,6 +453,10 @@ static int deploy(struct cli *cli, const struct deploy_options *o, struct compos
             rv = local_mounts_await(cli, project, o->timeout_ms ?: TIMEOUT_DEFAULT_MS, err);
         if (!o->detach && rv == 0)
             rv = wait_deployed(cli, o, &request, &reply, &plan, err);
+        if (rv < 0 && plan.backup.volumes_n > 0)
+            cli_warn("the data was backed up before this deploy; 'wherry rollback --with-data %s' "
+                     "brings it back with the earlier release",
+                     request.name);
         /* Stored warnings replace those of the deploy before. */
         slot_advice_print(cli, &request, cli->is_stored ? NULL : &plan, o->detach);
         if (rv == 0)

@@ -81,6 +81,14 @@ static void show_rollback(const struct plan_reply *plan, const char *name)
             cli_warn("%s", plan->warnings[i]);
 }
 
+static bool records_deploys(struct cli *cli, const char *name)
+{
+    cleanup_free char *stack = str_printf("%.*s", (int)strcspn(name, "."), name);
+    cleanup_of(stack_history_reply) struct stack_history_reply history = {0};
+    return cli_call(cli, "stack.history", &(struct name_request){stack}, &history,
+                    &(struct err){0}) == 0;
+}
+
 static int roll_back(struct cli *cli, const struct rollback_options *o,
                      struct rollback_request *request, struct err *err)
 {
@@ -94,7 +102,8 @@ static int roll_back(struct cli *cli, const struct rollback_options *o,
     if (rv == 0 ? plan.index == 0
                 : (err->reason == REASON_NO_SUCH_SERVICE && !strchr(request->name, '.')) ||
                       err->reason == REASON_UNKNOWN_FIELD ||
-                      (rv == ERR_INVALID && err->reason == REASON_NONE))
+                      (rv == ERR_INVALID && err->reason == REASON_NONE &&
+                       !records_deploys(cli, request->name)))
         return roll_back_old_cluster(cli, o, request, err);
     if (rv < 0)
         return rv;

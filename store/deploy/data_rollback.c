@@ -97,8 +97,14 @@ int data_rollback_plan(struct store *store, const struct deploy_history *history
                               "no deploy has backed up the data of deploy %" PRId64
                               " of %.63s; roll back without it, and see 'wherry backup ls %.63s'",
                               target->number, stack, stack);
+    out->backup.target = deploy_backup_find_target(store, backup);
+    if (!out->backup.target)
+        return err_set_reason(
+            err, ERR_NOTFOUND, REASON_NO_SUCH_BACKUP, stack,
+            "the data of deploy %" PRId64 " is at the former target %.63s: add that "
+            "again with 'wherry backup target set --name NAME --key-file KEY URL'",
+            target->number, backup->target);
     offsite_items_list(store, &items, &n);
-    out->backup.target = str_copy(backup->target);
     for (size_t i = 0; i < backup->volumes_n; i++) {
         const struct saved_volume *volume = &backup->volumes[i];
         const struct offsite_item *item = find_volume_item(items, n, volume->name);

@@ -32,6 +32,7 @@ void deploy_backup_choose(struct store *store, const char *stack, bool only_own,
     offsite_items_list(store, &items, &n);
     const struct offsite_target *target = choose_target(targets, targets_n);
     ret->target = target ? str_copy(target->name) : NULL;
+    ret->repository_id = target ? str_copy(target->repository_id) : NULL;
     for (size_t i = 0; i < n; i++) {
         const struct offsite_item *item = &items[i];
         /* Data that is lost must not keep a fix from being deployed. */
@@ -67,6 +68,19 @@ int deploy_backup_complete(struct store *store, int64_t since, struct deploy_bac
             free(steal(&volume->dump_service));
     }
     return 0;
+}
+
+char *deploy_backup_find_target(struct store *store, const struct deploy_backup *backup)
+{
+    struct offsite_target *targets;
+    size_t n;
+    char *name = NULL;
+    store_list(store, TABLE_OFFSITE_TARGET, BY_NONE, 0, &targets, &n);
+    for (size_t i = 0; i < n && !name; i++)
+        if (str_equal(targets[i].repository_id, backup->repository_id))
+            name = steal(&targets[i].name);
+    record_free_list(&offsite_target_type, targets, n);
+    return name;
 }
 
 const struct saved_volume *deploy_backup_find(const struct deploy_backup *backup, const char *name)

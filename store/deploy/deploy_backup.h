@@ -32,6 +32,7 @@ struct deploy_backup {
     char *target;
     struct saved_volume *volumes; /* none: there is no backup */
     size_t volumes_n;
+    char *repository_id; /* the target may be replaced, or come back under another name */
 } RECORD(deploy_backup);
 
 /* Return true if @item is data of @stack: the stack owns it, or one of its services writes to it.
@@ -48,6 +49,9 @@ void deploy_backup_choose(struct store *store, const char *stack, bool only_own,
  * unless each of those has begun after the Raft index @since, and has succeeded. */
 int deploy_backup_complete(struct store *store, int64_t since, struct deploy_backup *backup,
                            struct err *err);
+
+/* Return the name of the target that has @backup now, which the caller frees, or NULL. */
+char *deploy_backup_find_target(struct store *store, const struct deploy_backup *backup);
 
 /* Return the volume @name of @backup, or NULL. */
 const struct saved_volume *deploy_backup_find(const struct deploy_backup *backup, const char *name);

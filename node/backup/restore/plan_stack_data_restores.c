@@ -2,6 +2,7 @@
 #include "node/backup/restore/plan_stack_data_restores.h"
 
 #include "base/base.h"
+#include "store/deploy/deploy_history.h"
 #include "store/offsite/offsite_host_paths.h"
 #include "store/offsite/offsite_images.h"
 #include "store/offsite/offsite_items.h"
@@ -149,6 +150,28 @@ static bool is_marked(const struct planning *p, enum offsite_kind kind, const ch
            storage_is_marked(p->data->now, at + 1, name);
 }
 
+/* The state is backed up some time after a deploy. Only the same cluster still knows of that. */
+static void note_later_deploy(struct planning *p, const char *destination,
+                              const struct restic_snapshot *snapshot)
+{
+    const struct restic_snapshot *state = p->data->search->found;
+    cleanup_of(stack) struct stack stack = {0};
+    if (store_find(p->data->now, TABLE_STACK, p->stack, &stack) < 0)
+        return;
+    cleanup_history struct deploy_history history =
+        deploy_history_read(p->data->now, &stack, snapshot->time_ms);
+    for (size_t i = 0; i < history.n; i++) {
+        const struct deploy_record *record = &history.records[i];
+        if (record->created_ms <= state->time_ms || record->created_ms >= snapshot->time_ms)
+            continue;
+        LIST_ADD(p->copy->notes) = str_printf(
+            "%s has data of deploy %" PRId64
+            " or later, but the services are older; --at %.8s gives the data of their time",
+            destination, record->number, state->id);
+        return;
+    }
+}
+
 static void plan_item(struct planning *p, const struct offsite_item *item)
 {
     if (offsite_is_host_path(item->item)) {
@@ -166,6 +189,8 @@ static void plan_item(struct planning *p, const struct offsite_item *item)
     /* A namesake may have the old disk, so only the user may replace what it has. */
     const bool exists = dataset_copy_node(&left) || is_marked(p, item->kind, destination);
     const bool replaces = p->data->request->replace_volumes || !str_equal(p->stack, p->as);
+    if (snapshot && (!exists || replaces) && item->kind == OFFSITE_VOLUME)
+        note_later_deploy(p, destination, snapshot);
     if (snapshot && (!exists || replaces))
         add_row(p, item->kind, item->item, destination, snapshot);
     else if (left.namesake)

@@ -159,7 +159,8 @@ static bool is_hopeless(const struct offsite_restore *row, const struct err *err
     if (row->phase != RESTORE_FETCHING)
         return row->origin == ORIGIN_MOVE; /* its tasks can run again at once */
     if (row->origin == ORIGIN_BACKUP)
-        return err->code == ERR_NOTFOUND || err->code == ERR_NOSPACE;
+        return err->code == ERR_NOTFOUND || err->code == ERR_NOSPACE ||
+               err->reason == REASON_STORAGE_MISSING;
     return err->code != ERR_UNAVAILABLE || err->reason == REASON_STORAGE_MISSING;
 }
 
@@ -171,7 +172,14 @@ void restore_run_apply_failure(struct offsite_restore *row, const struct err *er
         !row->fresh && (is_hopeless(row, err) ||
                         row->failures >= (row->phase == RESTORE_LOADING ? LOAD_TRIES : TRIES));
     offsite_restore_set_error(row, err);
-    if (row->phase == RESTORE_LOADING) {
+    if (row->rollback.is_applied && !row->undoing) {
+        cleanup_free char *text =
+            str_printf("%s; the services were rolled back, so run 'wherry volume restore %s --at "
+                       "%.8s%s', or deploy the newer release again",
+                       err->msg, row->destination, str_or_empty(row->snapshot),
+                       row->phase == RESTORE_LOADING ? " --files-only" : "");
+        set_text(&row->error, text);
+    } else if (row->phase == RESTORE_LOADING) {
         cleanup_free char *text = str_printf("%s; restore the files instead with --files-only, or "
                                              "get the dump with 'wherry backup get --dump %s'",
                                              err->msg, str_or_empty(row->source));

@@ -121,9 +121,13 @@ static void note_secrets(struct builder *b, const char *name, const struct spec 
         const int len = (int)strcspn(source, "@");
         if (version_in(source) != version_in(then->secrets[i].source))
             add_note(b, name, REASON_SETTING_IGNORED,
-                     "%s.%s keeps version %" PRId64 " of secret %.*s, although it had %" PRId64,
+                     "%s.%s keeps version %" PRId64 " of secret %.*s, although it had %" PRId64
+                     "%s",
                      b->stack.name, name, version_in(source), len, source,
-                     version_in(then->secrets[i].source));
+                     version_in(then->secrets[i].source),
+                     b->order->with_data
+                         ? "; if the restored data has the old password, change it there again"
+                         : "");
         for (size_t k = 0; live && k < live->spec.secrets_n; k++) {
             const char *was = str_or_empty(live->spec.secrets[k].source);
             if (strncmp(was, source, (size_t)len + 1) != 0 || version_in(was) <= version_in(source))
@@ -198,7 +202,7 @@ static bool restore_with(struct builder *b, const struct recorded_service *then,
         record_release(&spec_type, &spec);
         spec = adapt_spec(b, &then->spec, live, keeps);
     }
-    if (!is_same || (b->is_whole && str_equal(live->cause, CAUSE_DEPLOYED)))
+    if (!is_same || b->order->with_data || (b->is_whole && str_equal(live->cause, CAUSE_DEPLOYED)))
         note_secrets(b, then->name, &then->spec, &spec, live);
     if (is_same && live->spec.replicas == spec.replicas &&
         !(live->withdrawn && b->is_whole && !then->withdrawn))
@@ -408,6 +412,15 @@ static void note_skipped(struct builder *b, const struct deploy_record *target)
                  failed->trial == TRIAL_FAILED ? "failed" : "had not been seen to work");
 }
 
+static void note_backup(struct builder *b, const struct deploy_record *target)
+{
+    if (target && data_rollback_backup(&b->history, target))
+        add_note(b, NULL, REASON_ROLLED_BACK,
+                 "the data stays as it is; to restore that of deploy %" PRId64
+                 " too, run 'wherry rollback --with-data %s %" PRId64 "'",
+                 target->number, b->stack.name, target->number);
+}
+
 static bool changes_anything(const struct builder *b)
 {
     const struct change_stack_deploy *change = &b->out->change;
@@ -494,11 +507,7 @@ static int build_for_stack(struct builder *b, struct err *err)
     if (to == 0)
         note_skipped(b, target);
     note_mix(b, target);
-    if (data_rollback_backup(&b->history, target))
-        add_note(b, NULL, REASON_ROLLED_BACK,
-                 "the data stays as it is; to restore that of deploy %" PRId64
-                 " too, run 'wherry rollback --with-data %s %" PRId64 "'",
-                 target->number, name, target->number);
+    note_backup(b, target);
     return 0;
 }
 
@@ -751,6 +760,8 @@ static int build_for_service(struct builder *b, struct err *err)
     if (!differs)
         return err_set_reason(err, ERR_INVALID, REASON_REVISION_IS_CURRENT, title,
                               "service %.130s is already at revision %" PRId64, title, order->to);
+    if (order->to == 0 && !order->failure)
+        note_backup(b, deploy_history_target(&b->history));
     if (b->is_whole || runs_once_now(b, live))
         return 0;
     if (!rollout_is_settled(live->rollout) || live->proof != PROOF_GIVEN)
@@ -812,6 +823,36 @@ static int check_writers(struct builder *b, struct err *err)
                                       "whole stack instead",
                                       restored->name, storage, other->name);
         }
+    return 0;
+}
+
+static const struct saved_volume *find_last_backup(const struct builder *b, const char *volume)
+{
+    for (size_t i = b->history.n; i-- > 0;) {
+        const struct saved_volume *saved =
+            deploy_backup_find(&b->history.records[i].backup, volume);
+        if (saved && *str_or_empty(saved->snapshot))
+            return saved;
+    }
+    return NULL;
+}
+
+static int check_volumes(const struct builder *b, const struct deploy_service *restored,
+                         struct err *err)
+{
+    for (size_t i = 0; i < restored->spec.mounts_n; i++) {
+        const char *name = str_or_empty(restored->spec.mounts[i].source);
+        cleanup_of(volume) struct volume volume = {0};
+        if (restored->spec.mounts[i].kind != MOUNT_VOLUME || !*name ||
+            store_find(b->apply.store, TABLE_VOLUME, name, &volume) == 0)
+            continue;
+        const struct saved_volume *saved = find_last_backup(b, name);
+        return err_set_reason(
+            err, ERR_INVALID, REASON_NO_SUCH_VOLUME, name,
+            "%.40s would need volume %.50s, which was removed: first run 'wherry "
+            "volume restore %.50s --at %.8s', or deploy the old files to start it empty",
+            restored->name, name, name, saved ? saved->snapshot : "latest");
+    }
     return 0;
 }
 
@@ -925,6 +966,8 @@ int rollback_build(struct store *store, const struct rollback_order *order, stru
         rv = order->service ? build_for_service(&b, err) : build_for_stack(&b, err);
     if (rv == 0)
         rv = check_writers(&b, err);
+    for (size_t i = 0; rv == 0 && i < ret->change.services_n; i++)
+        rv = check_volumes(&b, &ret->change.services[i], err);
     if (rv == 0)
         finish_change(&b);
     record_free_list(&service_type, b.services, b.n);

@@ -77,7 +77,10 @@ static void upgrade_to(int release, int status, const char *web, const char *mor
     for (int i = 0; i < 2; i++)
         rows.before[i] = last_row(writers[i]);
     write_stack(release, web, more);
-    expect(lines(exits(status, N1, DEPLOY), "^app_(data|files): saved to default") == 2);
+    const char *said = exits(status, N1, DEPLOY);
+    expect(lines(said, "^app_(data|files): saved to default") == 2);
+    expect(lines(said, "backed up before this deploy; 'wherry rollback --with-data app'") ==
+           (status != 0));
     pass_time(11000);
     for (int i = 0; i < 2; i++)
         rows.after[i] = last_row(writers[i]);
@@ -103,6 +106,8 @@ STAGED_RUN(undo_data_brings_back_the_old_release_with_its_rows)
     expect(lines(succeeds(N1, "history app"), "^2 .* failed, backed up first "));
     expect(
         lines(succeeds(N1, "rollback --dry-run app"), "run 'wherry rollback --with-data app 1'"));
+    expect(
+        lines(succeeds(N1, "rollback --dry-run app.web"), "'wherry rollback --with-data app 1'"));
     const char *plan = succeeds(N1, "rollback --with-data --dry-run app");
     expect(lines(plan, "^restore +app_(data|files) ") == 2);
     expect(lines(plan, "app_(data|files) loses all that was written to it since 20") == 2);
@@ -303,4 +308,93 @@ STAGED_RUN(undo_data_lets_a_slow_backup_outlast_the_limit_of_git_and_the_web_ui)
     within(60, count_release(2) == 1 && count_release(3) == 1);
     expect(lines(succeeds(N1, "history app"), "^2 .*backed up first") == 1);
     expect(lines(succeeds(N1, "history pasted"), "^2 .*backed up first") == 1);
+}
+
+/* @more are keys of the database, which is the only service. */
+static const char *deploy_database(int status, int release, const char *more)
+{
+    compose("app",
+            "x-wherry: {backup-before-deploy: true}\nvolumes: {data: {}, extra: {}}\n"
+            "secrets: {password: {x-wherry: {generate: 20}}}\nservices:\n"
+            "  db: {image: db, environment: {SERVICE: shop.db, RELEASE: %d%s}, %s}\n",
+            release, release == 13 ? ", DOES: fail" : "", more);
+    const char *said = exits(status, N1, DEPLOY);
+    pass_time(11000);
+    return said;
+}
+
+#define DATA_MOUNT "volumes: ['data:/named']"
+
+static void begin_with_database(const char *more)
+{
+    form_cluster_of(1);
+    succeeds(N1, "backup target set /server/backups --key-out /server/key --schedule off");
+    deploy_database(0, 1, more);
+    data_give_up_all();
+}
+
+STAGED_RUN(undo_data_does_not_wait_for_the_dump_of_a_database_that_keeps_failing)
+{
+    const char *more = DATA_MOUNT ", x-wherry: {backup: {dump: [dump]}}";
+    begin_with_database(more);
+    expect(lines(deploy_database(1, 13, more), "^app_data: saved .*\\(dump"));
+    const char *said = deploy_database(0, 2, more);
+    expect(lines(said, "^app_data: saved .*\\((snapshot|live)"));
+    expect(lines(said, "no dump, because app.db keeps failing"));
+    expect(lines(deploy_database(0, 3, more), "^app_data: saved .*\\(dump"));
+}
+
+STAGED_RUN(undo_data_names_a_password_that_is_newer_than_the_data)
+{
+    const char *more = DATA_MOUNT ", secrets: [password]";
+    begin_with_database(more);
+    deploy_database(
+        0, 1, DATA_MOUNT ", secrets: [password]}\n  web: {image: web, environment: {SERVICE: web}");
+    expect(!lines(succeeds(N1, WITH_DATA " --dry-run"), "secret"));
+    succeeds(N1, "secret update app_password app/compose.yaml");
+    expect(lines(succeeds(N1, WITH_DATA), "keeps version 2 of secret app_password.*old password"));
+}
+
+STAGED_RUN(undo_data_says_how_to_bring_back_a_removed_volume)
+{
+    begin_with_database(DATA_MOUNT);
+    const char *row = last_row("shop.db");
+    deploy_database(0, 2, "volumes: ['extra:/extra', /named]");
+    succeeds(N1, "volume rm app_data");
+    expect(lines(exits(2, N1, "rollback --dry-run app"),
+                 "was removed: first run 'wherry volume restore app_data --at [0-9a-f]{8}'"));
+    succeeds(N1, "volume restore app_data --at latest");
+    succeeds(N1, WITH_DATA);
+    expect(has_row("shop.db", row));
+}
+
+STAGED_RUN(undo_data_says_that_the_services_went_back_although_a_dump_did_not_load)
+{
+    const char *more = DATA_MOUNT ", x-wherry: {backup: {dump: [dump], restore: [refuse]}}";
+    begin_with_database(more);
+    deploy_database(0, 2, more);
+    expect(lines(exits(1, N1, WITH_DATA), "services were rolled back, so run 'wherry volume "
+                                          "restore app_data --at [0-9a-f]{8} --files-only'"));
+}
+
+STAGED_RUN(undo_data_finds_its_target_under_another_name)
+{
+    begin_with_database(DATA_MOUNT);
+    deploy_database(0, 2, DATA_MOUNT);
+    succeeds(N1, "backup target rm --yes default");
+    expect(lines(exits(3, N1, WITH_DATA), "is at the former target default: add that again"));
+    succeeds(N1,
+             "backup target set --name nas /server/backups --key-file /server/key --schedule off");
+    expect(lines(succeeds(N1, WITH_DATA), "from backup .* at nas"));
+}
+
+STAGED_RUN(a_stack_restore_warns_of_data_that_is_newer_than_its_services)
+{
+    begin_with_database(DATA_MOUNT);
+    succeeds(N1, "backup now app");
+    deploy_database(0, 2, DATA_MOUNT);
+    expect(!lines(succeeds(N1, "backup restore app --as copy --dry-run"), "services are older"));
+    deploy_database(0, 3, DATA_MOUNT);
+    expect(lines(succeeds(N1, "backup restore app --as copy --dry-run"),
+                 "copy_data has data of deploy 2 or later, but the services are older"));
 }

@@ -132,9 +132,10 @@ static void *be_shim(void *arg)
     send_message(e->fd, &(struct shim_message){.kind = SHIM_WELCOME, .version = SHIM_VERSION});
     if (str_equal(e->command, "dump") || str_equal(e->command, "flood"))
         dump(e);
-    const bool fails = str_equal(e->command, "load") &&
-                       receive_until(e, SHIM_CLOSE_INPUT, &input) &&
-                       file_write(e->rows, input.data, input.len - 1, 0644, NULL) == ERR_NOSPACE;
+    const bool fails =
+        str_equal(e->command, "refuse") ||
+        (str_equal(e->command, "load") && receive_until(e, SHIM_CLOSE_INPUT, &input) &&
+         file_write(e->rows, input.data, input.len - 1, 0644, NULL) == ERR_NOSPACE);
     if (!str_equal(e->command, "stall"))
         send_message(e->fd, &(struct shim_message){.kind = SHIM_EXITED, .code = fails});
     fiber_sleep(1);
