@@ -28,7 +28,7 @@ static void add_data_note(struct rollback *out, const char *stack, bool is_dange
     const int reason = is_dangerous ? REASON_WRITES_LOST : REASON_BACKUP_LEFT_OUT;
     LIST_ADD(out->notes) = (struct rollback_note){.service = str_copy(stack),
                                                   .reason = str_copy(reason_name(reason)),
-                                                  .message = message,
+                                                  .message = steal(&message),
                                                   .is_dangerous = is_dangerous};
 }
 
@@ -41,10 +41,11 @@ static char *describe_loss(const struct saved_volume *volume, const struct offsi
     clock_format(volume->time_ms, time, sizeof(time));
     buf_printf(&text, "%s loses all that was written to it since %.10s %.8s UTC", volume->name,
                time, time + strlen("2026-01-02T"));
-    if (minutes >= 48 * 60)
-        buf_printf(&text, " (%" PRId64 " days ago)", minutes / (24 * 60));
-    else if (minutes >= 120)
-        buf_printf(&text, " (%" PRId64 " hours ago)", minutes / 60);
+    const int64_t hours = minutes / 60;
+    if (hours >= 48)
+        buf_printf(&text, " (%" PRId64 " days ago)", hours / 24);
+    else if (hours >= 2)
+        buf_printf(&text, " (%" PRId64 " hours ago)", hours);
     else if (minutes >= 2)
         buf_printf(&text, " (%" PRId64 " minutes ago)", minutes);
     bool is_shared = false;

@@ -17,7 +17,7 @@ static void add_volume_item(struct plan_reply *plan, const char *action, const c
     LIST_ADD(plan->items) = (struct plan_item){.action = str_copy(action),
                                                .object = str_copy(volume),
                                                .node = str_copy(""),
-                                               .detail = detail};
+                                               .detail = steal(&detail)};
 }
 
 static bool changes_an_image(struct store *store, const struct deploy_request *request)

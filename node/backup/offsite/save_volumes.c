@@ -250,7 +250,8 @@ static bool dump(struct claim *claim, struct saving *s)
             continue;
         /* It needs a backup most, and the deploy of its fix may wait for one. */
         if (c->moment && item_tasks_keep_failing(claim->daemon, &c->job->item)) {
-            s->waiting_ms = claim->service_wait_ms = 0;
+            s->waiting_ms = 0;
+            claim->service_wait_ms = 0;
             s->stage = STAGE_DRAFTS;
             s->current = c;
             claim_run(claim, do_forgo_dump);

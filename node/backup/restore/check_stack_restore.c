@@ -6,6 +6,7 @@
 #include "runtime/volume/volume_replace.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/storage/file_volume.h"
+#include "store/store.h"
 
 #include <sys/param.h>
 
