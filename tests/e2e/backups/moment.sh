@@ -132,8 +132,11 @@ reports() { # reports VOLUME PATTERN
         prints "(^| )$1=live" methods
 }
 leave_free 8
+test_case "with a full disk of volumes, the copies go to the system disk" saves_pages
+spare=$LAB_DATA/1/offsite-staging
+mount -t tmpfs -o size=1M tmpfs "$spare" || exit 1
 test_case "without any room, the backup is saved, and it and the status say what is wrong" reports app_pages 'no room for a copy'
-rm "$pages/go" "$volumes/filler"
+rm "$pages/go" "$volumes/filler" && umount "$spare"
 test_case "so does its restore" prints 'may not be of one moment' eval 'w 1 volume restore --dry-run app_pages --at latest 2>&1'
 test_case "a good backup ends the warning" eval 'backs_up "$whole" app_pages && lacks "one moment" eval "w 1 status || :"'
 
