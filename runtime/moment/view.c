@@ -383,7 +383,7 @@ int view_mount_fd(const struct view *view)
 int view_stop(struct view *view, struct err *err)
 {
     check(eventfd_write(view->stop_fd, 1) == 0 && pthread_join(view->thread, NULL) == 0);
-    cleanup_close_fn(&view->device_fd); /* fails every request that is still waiting */
+    close(steal_fd(&view->device_fd)); /* fails every request that is still waiting */
     for (size_t i = 0; i < OPEN_FILES_MAX; i++)
         moment_close(steal(&view->files[i]));
     if (view->failure.code != 0)
