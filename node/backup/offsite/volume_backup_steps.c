@@ -15,6 +15,7 @@
 #include "runtime/volume/backup_staging.h"
 #include "store/replication/replication.h"
 #include "store/storage/file_volume.h"
+#include "store/storage/replica_volume_location.h"
 
 #include <poll.h>
 #include <sys/param.h>
@@ -421,8 +422,9 @@ static int save_snapshot(const struct claim *claim, const struct capture *c,
         sources[backup.sources_n++] = (struct restic_source){SQLITE_LIST_ENTRY, databases->list};
     const int rv = claim_save(c->job, &backup, err);
     /* Even a snapshot that is rejected can be the latest one that a restored cluster finds. */
-    if (c->source.use.key && (rv == 0 || c->job->end.rejected))
-        storage_identity_confirm(claim->daemon->runtime, c->source.use.key, c->time_ms);
+    const char *key = slot_volume_is_name(item->storage) ? item->storage : c->source.use.key;
+    if (key && (rv == 0 || c->job->end.rejected))
+        storage_identity_confirm(claim->daemon->runtime, key, c->time_ms);
     return rv;
 }
 

@@ -47,10 +47,11 @@ daemon_start 1
 test_case "that backup is retried, although the schedule is off" eval 'wait_for 30 "its failure" job_says 1 volume/journal_data failed && recovers 1 volume/journal_data'
 
 warns_without_room() {
-    wait_for 10 "the cleanup" has_no_leftovers 1 &&
+    local spare=$LAB_DATA/1/offsite-staging
+    wait_for 10 "the cleanup" has_no_leftovers 1 && mkdir -p "$spare" && mount -t tmpfs -o size=1M tmpfs "$spare" &&
         fallocate -l $(($(df -k --output=avail "$volumes" | tail -1) - 100000))k "$volumes/filler" &&
         prints 'no room for a copy' eval 'w 1 backup now journal_data 2>&1' && says 'not of one moment' w 1 status &&
-        rm "$volumes/filler" && sqlite_round journal && lacks 'one moment' eval 'w 1 status || :'
+        rm "$volumes/filler" && umount "$spare" && sqlite_round journal && lacks 'one moment' eval 'w 1 status || :'
 }
 test_case "without room for a copy, the backup and the status warn" warns_without_room
 finish

@@ -147,6 +147,18 @@ STAGED_RUN(a_replica_that_has_diverged_from_its_backup_waits_until_its_files_are
     expect(file_exists(machine_path(N2, VOLUMES "_app.db.1.anonymous-0e5ec90ef36a/log")));
 }
 
+STAGED_RUN(a_replica_whose_disk_has_seen_the_backup_keeps_its_files_unasked)
+{
+    deploy_on_second(
+        "volumes: ['/anonymous'], deploy: {placement: {constraints: [node.hostname == n2]}}", "");
+    back_up_all();
+    pass_time(5000);
+    lose_nodes(1 << N1);
+    restore_nodes("");
+    expect(lines(succeeds(N1, "restore --start --timeout 30s"), "n2 still has the data"));
+    expect(database_machine() == N2);
+}
+
 STAGED_RUN(a_cluster_restore_to_a_chosen_time_replaces_newer_data_and_says_where_that_is)
 {
     deploy_on_second("volumes: ['data:/named'],"
