@@ -6,6 +6,7 @@
 #include "base/fs/file.h"
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
+#include "runtime/moment/view.h"
 
 #include <fcntl.h>
 #include <setjmp.h>
@@ -248,6 +249,23 @@ static void sparse_files_cannot_exhaust_the_memory(void **state)
     assert_flaw_has("GiB of files have changed");
 }
 
+static void a_stopped_view_leaves_the_descriptors_of_others_alone(void **state)
+{
+    struct view *view;
+    int others[8];
+    (void)state;
+    if (view_check(&err) < 0)
+        skip();
+    survey(0, 0);
+    assert_int_equal(view_start(moment, NULL, &view, &err), 0);
+    assert_int_equal(view_stop(view, &err), 0);
+    for (size_t i = 0; i < ARRAY_SIZE(others); i++)
+        others[i] = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    view_free(view);
+    for (size_t i = 0; i < ARRAY_SIZE(others); i++)
+        assert_int_equal(close(others[i]), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -261,6 +279,7 @@ int main(void)
         TEST(a_large_file_is_copied_whole_if_there_is_ample_room),
         TEST(too_much_change_takes_a_draft),
         TEST(sparse_files_cannot_exhaust_the_memory),
+        TEST(a_stopped_view_leaves_the_descriptors_of_others_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
