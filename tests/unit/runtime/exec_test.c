@@ -272,9 +272,10 @@ static void test_resume(void **unused)
         assert_ok(exec_attach(rt, "back", name, t.place, &t.fd, &err));
         uint64_t place = t.place;
         t.gone = false;
-        for (int i = 0; i < 9 && !t.exited && hear(&t, 20000); i++) {
+        /* A busy machine sends few large messages. */
+        for (int i = 0; i < 9 && t.place - place < 100000 && !t.exited && hear(&t, 20000); i++) {
             assert_true(t.place >= place);
-            if (i == 5) /* what comes after is asked for again */
+            if (i == 1) /* what comes after is asked for again */
                 say(&t, (struct shim_message){.kind = SHIM_ACK, .offset = t.place});
         }
         assert_int_equal(t.skips, 0);
