@@ -214,7 +214,9 @@ restore_cluster() {
 }
 op_restore() { restore_cluster; }
 op_restore_empty() { restore_cluster "$1"; }
-undo_restore_empty() { undo_new_disk "$1"; }
+# A backup file lacks the deployed files, which later steps need.
+undo_restore() { deploy_kind file && deploy_kind uploaded; }
+undo_restore_empty() { undo_new_disk "$1" && undo_restore; }
 
 # --- running one ----------------------------------------------------------------------------------
 
