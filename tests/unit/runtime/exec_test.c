@@ -299,7 +299,10 @@ static void test_terminal(void **unused)
 {
     (void)unused;
     box("tty");
-    const char *argv[] = {"/bin/sh", "-c", "stty size; read x; echo got $x; stty size; echo $TERM",
+    /* crun sets the size from another process, and does not make the command wait for that. */
+    const char *argv[] = {"/bin/sh", "-c",
+                          "until stty size 2>/dev/null; do sleep 0.05; done; "
+                          "read x; echo got $x; stty size; echo $TERM",
                           NULL};
     struct talk t =
         start("tty", &(struct exec_spec){
