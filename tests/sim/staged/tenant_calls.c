@@ -81,7 +81,7 @@ STAGED_RUN(tenant_calls_notice_a_token_that_has_more_rights)
     form_shared_cluster();
     const char *found = exits(EXIT_TENANT_READS, N1, "tenant-calls %s 1",
                               create_tenant_token("tenant --stack shop --stack wiki"));
-    expect(lines(found, "^task.list reveals shop") && lines(found, "^stack.remove accepts"));
+    expect(lines(found, "^task.list reveals shop") && lines(found, "^service.scale accepts"));
 }
 
 STAGED_RUN(tenant_calls_succeed_for_an_admin)

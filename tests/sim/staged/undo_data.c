@@ -236,6 +236,8 @@ STAGED_RUN(undo_data_keeps_the_backups_of_recorded_deploys_from_a_prune)
     succeeds(N1,
              "backup target set --keep-hourly 0 --keep-daily 1 --keep-weekly 0 --keep-monthly 0");
     for (int day = 2; day <= 6; day += 2) {
+        /* Jobs that follow each other closely share one reading of the clock. */
+        pass_time(10000);
         world->machines[N1].skew_ms = day * 24LL * 3600000;
         succeeds(N1, "backup now app_data app_files");
     }
