@@ -199,6 +199,14 @@ refuses_without_disk() {
 }
 test_case "a restore is refused while the directory's disk is not mounted" refuses_without_disk
 
+uses_disk_below() {
+    local mounted=$LAB_DATA/hidden status=0
+    mount --bind "$data" "$mounted" && umount "$data" || return 1
+    w 2 volume abandon --node n1 "$data" && w 2 volume restore "$volume" --at latest && equal "$(<"$data/up/note")" small || status=1
+    rm -rf "${data:?}"/* && mount --bind "$mounted" "$data" && umount "$mounted" && return "$status"
+}
+test_case "once that directory is abandoned, the restore uses the disk below" uses_disk_below
+
 imports_into() { # imports_into VOLUME
     chown 1002 "$system/$1" && chmod 750 "$system/$1" && tar -C "$dir" -cf "$LAB_DATA/up.tar" up &&
         w 1 volume import --force "$1" "$LAB_DATA/up.tar" && equal "$(stat -c '%u %a' "$system/$1" "$system/$1/up" | xargs)" '1002 750 1000 2710'
