@@ -143,7 +143,7 @@ LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/volumes/storage e2e
   e2e/web/ui e2e/cli/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)
 
 .PHONY: check check-scripts check-computed check-san check-layers check-symbols check-tidy check-e2e check-fault check-vm
-.PHONY: check-listed check-warnings check-unsanitized check-tidy-quick test-images quick-jq
+.PHONY: check-listed check-portable check-warnings check-unsanitized check-tidy-quick test-images quick-jq
 .PHONY: first-sim first-unit check-build check-more check-more-build check-more-scripts check-more-computed
 
 check: deps-check
@@ -182,7 +182,7 @@ check-more-scripts:
 	tests/run_scripts.sh $(filter-out $(FIRST_SCRIPTS),$(SCRIPTS))
 
 # What keeps the processors busy.
-COMPUTED = check-layers check-symbols check-docs check-lint-quick check-listed check-planted check-warnings check-unsanitized check-tidy-quick check-san
+COMPUTED = check-layers check-symbols check-portable check-docs check-lint-quick check-listed check-planted check-warnings check-unsanitized check-tidy-quick check-san
 check-more-computed:
 	@status=0; for target in $(COMPUTED); do tests/cpu_time.py $$target $(MAKE) $$target || status=1; done; exit $$status
 
@@ -193,6 +193,11 @@ check-symbols: all
 	@tests/layers.sh $(call obj,$(FETCH) $(FETCH_SHARED)) && \
 	  tests/layers.sh $(call obj,$(BASE) $(STORE) $(CLUSTER) $(SCHEDULER) $(RUNTIME) $(NODE) $(CLI) $(VM_SRC)) && \
 	  echo "ok     no symbol is used upwards" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
+
+# The client for macOS has its own list of files, which a new call from the command line can outdate.
+check-portable:
+	@$(MAKE) -s say= portable && said=$$(tests/macos_client.sh $(MAC)/linux/wherry) || { echo "$$said"; echo "FAILED the client for macOS, built for Linux"; exit 1; }
+	@echo "ok     the client for macOS, built for Linux" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
 
 check-tidy: cri-header-if-possible
 	tests/tidy.sh

@@ -18,11 +18,11 @@ CLIENT_LEFT_OUT = %/main.c cli/web_ui_deploy.c $(addprefix cli/git/,git_fetch.c 
   base/sandbox/% base/tree/tree_% base/tree/changed_blocks.c base/dockerfile/copy_staging.c base/offsite/offsite_ssh.c \
   $(patsubst %,base/%.c,log log_writer mem_tune net/connection_limit net/proxy_variables os/release_fds_on_exit os/mem_lock os/sd_notify os/user_namespace) \
   $(wildcard $(addprefix base/*/,$(notdir $(wildcard deploy/macos/*.c))))
-CLIENT_STORE = git/git_source feature_level_of_state model network/encryption network/forward_auth network/route network/service_names network/task_network \
-  offsite/database_backup_advice offsite/detect_database resource_owner secret/secret_variable spec/autoscale_check \
+CLIENT_STORE = git/git_source feature_level_of_state model network/encryption network/forward_auth network/host_ports network/route network/service_names \
+  network/task_network offsite/database_backup_advice offsite/detect_database resource_owner secret/secret_variable spec/autoscale_check \
   spec/docker_access spec/health_check spec/lifecycle spec/options spec/pod_check spec/pre_start spec/privilege \
-  spec/sleep_spec spec/stateful storage/locate_task_data storage/host_path storage/per_replica_volumes storage/replica_volume_location \
-  storage/storage task/run_once
+  spec/sleep_spec spec/stateful spec/swarm_template storage/locate_task_data storage/host_path storage/per_replica_volumes \
+  storage/replica_volume_location storage/storage task/run_once
 CLIENT_SRC = $(filter-out $(CLIENT_LEFT_OUT),$(CLI) $(BASE) $(wildcard cluster/api/*.c cluster/pki/*.c cluster/rpc/client*.c \
   deploy/macos/*.c)) $(CLIENT_STORE:%=store/%.c) $(addprefix cluster/,address.c backup.c rpc/wire.c) \
   $(filter $(addprefix build/records/,base/% store/% cluster/% cli/%),$(RECORDS))
