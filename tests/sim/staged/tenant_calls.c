@@ -19,7 +19,7 @@ static const char *create_tenant_token(const char *stacks)
 static void deploy_rich_stack(const char *stack, int release)
 {
     compose(stack,
-            "{services: {db: {image: 'db:%d', environment: {SERVICE: %s},"
+            "{services: {db: {image: 'db:%d', environment: {SERVICE: %s, PORT: 80},"
             "   volumes: ['db:/data', '/anonymous'], secrets: [password], configs: [settings],"
             "   x-wherry: {egress: ['api.%s.test:443'],"
             "     ingress: {host: app.%s.test, port: 80, certificate: cluster}},"
