@@ -136,6 +136,17 @@ for n in 1 2 3; do
     for what in "${HELD[@]}"; do held "$what" $n >"$LAB_RUN/idle.$what.$n"; done
 done
 
+# A pool of threads opens one descriptor at its first job, and keeps it.
+use_all_pools() {
+    local round=4 n idle
+    deploys && docker_calls >/dev/null && web_ui && clean_up && sleep 10 || return 1
+    for n in 1 2 3; do
+        idle=$LAB_RUN/idle.descriptors.$n
+        { grep -v eventfd "$idle" && held descriptors "$n" | grep eventfd; } | sort -o "$idle"
+    done
+}
+test_case "each activity has run once" use_all_pools
+
 test_case "no command fails in ${MINUTES:-60} minutes of churn" churn
 test_case "what the churn created is removed" clean_up
 sleep 60
