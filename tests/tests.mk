@@ -222,9 +222,11 @@ build/alone/%.s: %.c | cri-header-if-possible
 	$(Q)mkdir -p $(@D) && $(CC) $(ALL_CFLAGS) $(CRI_CFLAGS) -O2 -S -o $@ $<
 -include $(shell find build/alone -name '*.d' 2>/dev/null)
 
-# The sanitizer build has no warnings turned on, and no other build of CI has these.
+# The sanitizer build has no warnings turned on, and no other build of CI has the simulations. The product's files are
+# here because a group can hide a missing include, which then breaks "make install" and the packages.
+SEPARATE = $(patsubst build/alone/%.s,%.c,$(call alone,$(BASE) $(STORE) $(CLUSTER) $(SCHEDULER) $(RUNTIME) $(NODE) $(CLI)))
 check-warnings:
-	$(Q)$(CC) $(filter-out -MMD -MP,$(ALL_CFLAGS)) -fsyntax-only $(wildcard tests/sim/*.c)
+	$(Q)$(CC) $(filter-out -MMD -MP,$(ALL_CFLAGS)) -fsyntax-only $(wildcard tests/sim/*.c) $(SEPARATE)
 
 # What the first tier has left out of the runs without sanitizers.
 check-unsanitized: $(addprefix $(O)/tests/sim/,system_test cluster_test lease_test) $(filter $(CRI_TESTS),$(UNIT))

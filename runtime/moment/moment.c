@@ -558,8 +558,9 @@ bool moment_has(const struct moment *m, const struct listing_entry *entry)
 
 void moment_substitute(struct moment *m, const struct listing_entry *entry, int fd)
 {
-    check(moment_has(m, entry));
-    find_current(m, entry)->substitute_fd = fd;
+    struct held_file *held = find_current(m, entry);
+    check(held && moment_has(m, entry));
+    held->substitute_fd = fd;
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */

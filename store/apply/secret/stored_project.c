@@ -3,6 +3,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
+#include "store/level.h"
 
 enum {
     SEAL_OVERHEAD_MAX = 64,
