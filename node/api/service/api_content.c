@@ -7,30 +7,8 @@
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/security/trust/contents.h"
-#include "store/network/route.h"
 #include "store/secret/age_key.h"
 #include "store/secret/secret_variable.h"
-
-/* "app_site" of "app_site@3". */
-static bool is_version_of(const char *source, const char *base)
-{
-    size_t len = strlen(base);
-    return strncmp(source, base, len) == 0 && source[len] == '@';
-}
-
-static bool has(const struct spec *spec, enum content_kind kind, const char *base)
-{
-    const struct content_ref *refs = kind == CONTENT_CONFIG ? spec->configs : spec->secrets;
-    size_t n = kind == CONTENT_CONFIG ? spec->configs_n : spec->secrets_n;
-    cleanup_free char ***sources = route_contents(spec, kind);
-    for (size_t i = 0; sources[i]; i++)
-        if (is_version_of(*sources[i], base))
-            return true;
-    for (size_t i = 0; i < n; i++)
-        if (is_version_of(str_or_empty(refs[i].source), base))
-            return true;
-    return false;
-}
 
 /* The services that have some version of it, and that the caller may know of. */
 static void find_services(struct api_call *c, const struct service *services, size_t n,
@@ -40,7 +18,7 @@ static void find_services(struct api_call *c, const struct service *services, si
     *ret_n = 0;
     for (size_t i = 0; i < n; i++)
         if (!services[i].removed && caller_sees(&c->caller, services[i].stack) &&
-            has(&services[i].spec, kind, base))
+            content_version_in(&services[i].spec, kind, base))
             (*ret)[(*ret_n)++] = str_printf("%s.%s", services[i].stack, services[i].name);
 }
 
@@ -117,7 +95,7 @@ static int check_variables(struct store *store, const struct content_set_request
         for (size_t k = 0; k < service->spec.secrets_n && !service->removed && rv == 0; k++) {
             const struct content_ref *ref = &service->spec.secrets[k];
             cleanup_secret struct buf entry = BUF_INIT;
-            if (content_ref_is_variable(ref) && is_version_of(ref->source, r->name) &&
+            if (content_ref_is_variable(ref) && content_is_version_of(ref->source, r->name) &&
                 secret_variable_render(ref, r->data.data, r->data.len, &entry, err) < 0)
                 rv = err_wrap(err, "service %s.%s", service->stack, service->name);
         }

@@ -116,8 +116,10 @@ static bool same_content(const struct seal_key *key, const struct content *newes
            (opened.len == 0 || memcmp(opened.data, given->data.data, opened.len) == 0);
 }
 
-int content_next(struct daemon *d, const struct content *given, const char *stack,
-                 struct change_content_add *ret_add, bool *ret_same, struct err *err)
+/* As content_next(), but the newest version counts as the same only if @may_reuse. */
+static int next_version(struct daemon *d, const struct content *given, const char *stack,
+                        bool may_reuse, struct change_content_add *ret_add, bool *ret_same,
+                        struct err *err)
 {
     struct content newest = {0};
     const struct seal_key *key = NULL;
@@ -130,8 +132,8 @@ int content_next(struct daemon *d, const struct content *given, const char *stac
     if (given->kind == CONTENT_SECRET && keys_current(d->trust->keys, &key, err) < 0)
         return err_wrap(err, "cannot encrypt a secret on this node");
     bool exists = store_newest_content(d->store, given->kind, base, &newest) == 0;
-    *ret_same =
-        exists && str_equal(str_or_empty(newest.stack), stack) && same_content(key, &newest, given);
+    *ret_same = may_reuse && exists && str_equal(str_or_empty(newest.stack), stack) &&
+                same_content(key, &newest, given);
     int64_t bytes = store_contents_bytes(d->store) + (int64_t)given->data.len;
     if (!*ret_same && bytes > CONTENTS_BYTES_MAX) {
         record_release(&content_type, &newest);
@@ -154,6 +156,51 @@ int content_next(struct daemon *d, const struct content *given, const char *stac
     }
     record_release(&content_type, &newest);
     return 0;
+}
+
+bool content_is_version_of(const char *source, const char *base)
+{
+    return source && str_starts(source, base) && source[strlen(base)] == '@';
+}
+
+const char *content_version_in(const struct spec *spec, enum content_kind kind, const char *base)
+{
+    const bool is_config = kind == CONTENT_CONFIG;
+    const struct content_ref *refs = is_config ? spec->configs : spec->secrets;
+    for (size_t i = 0; i < (is_config ? spec->configs_n : spec->secrets_n); i++)
+        if (content_is_version_of(refs[i].source, base))
+            return refs[i].source;
+    cleanup_free char ***sources = route_contents(spec, kind);
+    for (size_t i = 0; sources[i]; i++)
+        if (content_is_version_of(*sources[i], base))
+            return *sources[i];
+    return NULL;
+}
+
+/* A rollback leaves a service with an older version. */
+static bool all_have_newest(struct store *store, enum content_kind kind, const char *base)
+{
+    cleanup_of(content) struct content newest = {0};
+    struct service *services;
+    size_t n;
+    bool all = true;
+    if (store_newest_content(store, kind, base, &newest) < 0)
+        return true;
+    cleanup_free char *source = content_source(&newest);
+    store_list(store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
+    for (size_t i = 0; i < n && all; i++) {
+        const char *own = content_version_in(&services[i].spec, kind, base);
+        all = services[i].removed || !own || str_equal(own, source);
+    }
+    record_free_list(&service_type, services, n);
+    return all;
+}
+
+int content_next(struct daemon *d, const struct content *given, const char *stack,
+                 struct change_content_add *ret_add, bool *ret_same, struct err *err)
+{
+    const bool may_reuse = all_have_newest(d->store, given->kind, str_or_empty(given->base));
+    return next_version(d, given, stack, may_reuse, ret_add, ret_same, err);
 }
 
 /* --- a deploy --------------------------------------------------------------------------------- */
@@ -191,39 +238,30 @@ static int next_of_deploy(struct daemon *d, const struct content *given, const c
             return err->code;
         filled.data = (struct bytes){(unsigned char *)value.data, value.len};
     }
-    return content_next(d, &filled, stack, ret_add, ret_same, err);
+    return next_version(d, &filled, stack, true, ret_add, ret_same, err);
 }
 
-static bool holds_given(struct daemon *d, const char *source, const struct content *given,
-                        const char *stack)
+/* After a rollback, a service has an older version of what its stack's files bring. It keeps that
+ * until a deploy has other content in @given, and one through Docker's API has none. Returns that
+ * version, or NULL. */
+static const char *find_kept_version(struct daemon *d, const struct service *live,
+                                     enum content_kind kind, const char *base,
+                                     const struct content *given)
 {
-    cleanup_free char *name = content_row_name(given->kind, source);
+    const char *source = live->removed ? NULL : content_version_in(&live->spec, kind, base);
+    if (!source || (given && given->generate != 0))
+        return NULL;
+    cleanup_free char *name = content_row_name(kind, source);
     cleanup_of(content) struct content row = {0};
     const struct seal_key *key = NULL;
     struct err ignored;
-    return str_starts(source, given->base) && source[strlen(given->base)] == '@' &&
-           store_find(d->store, TABLE_CONTENT, name, &row) == 0 && str_equal(row.stack, stack) &&
-           (given->kind == CONTENT_CONFIG || keys_current(d->trust->keys, &key, &ignored) == 0) &&
-           same_content(key, &row, given);
-}
-
-/* After a rollback, a service has an older version. It keeps that while its file has the same
- * content. Returns that version, or NULL. */
-static const char *find_kept_version(struct daemon *d, const struct service *live,
-                                     const struct content *given)
-{
-    if (!given || given->generate != 0 || live->id == 0 || live->removed)
+    if (store_find(d->store, TABLE_CONTENT, name, &row) < 0 || !str_equal(row.stack, live->stack))
         return NULL;
-    const bool is_config = given->kind == CONTENT_CONFIG;
-    const struct content_ref *refs = is_config ? live->spec.configs : live->spec.secrets;
-    for (size_t i = 0; i < (is_config ? live->spec.configs_n : live->spec.secrets_n); i++)
-        if (holds_given(d, refs[i].source, given, live->stack))
-            return refs[i].source;
-    cleanup_free char ***sources = route_contents(&live->spec, given->kind);
-    for (size_t i = 0; sources[i]; i++)
-        if (holds_given(d, *sources[i], given, live->stack))
-            return *sources[i];
-    return NULL;
+    if (!given)
+        return row.generate == 0 ? source : NULL;
+    if (kind == CONTENT_SECRET && keys_current(d->trust->keys, &key, &ignored) < 0)
+        return NULL;
+    return same_content(key, &row, given) ? source : NULL;
 }
 
 /* The version that @base stands for in this deploy, as a new string. */
@@ -266,7 +304,7 @@ static int resolve_refs(struct daemon *d, const struct deploy_request *r, struct
 {
     for (size_t i = 0; i < n; i++) {
         const char *base = str_or_empty(refs[i].source);
-        const char *kept = find_kept_version(d, live, find_given(r, kind, base));
+        const char *kept = find_kept_version(d, live, kind, base, find_given(r, kind, base));
         char *source = kept ? str_copy(kept) : NULL;
         int rv = kept ? 0 : version_of(d, r, adds, kind, base, &source, err);
         if (rv < 0)
@@ -287,7 +325,7 @@ int contents_resolve(struct daemon *d, struct deploy_request *request,
         cleanup_free char *title = str_printf("%s.%s", str_or_empty(request->name),
                                               str_or_empty(request->services[i].name));
         cleanup_of(service) struct service live = {0};
-        if (request->contents_n > 0 && store_find(d->store, TABLE_SERVICE, title, &live) < 0)
+        if (store_find(d->store, TABLE_SERVICE, title, &live) < 0)
             live = (struct service){0};
         rv = resolve_refs(d, request, &adds, &live, CONTENT_CONFIG, spec->configs, spec->configs_n,
                           err);

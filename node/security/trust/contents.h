@@ -43,9 +43,15 @@ int content_open(const struct seal_key *key, const struct content *content, stru
 int content_newest(struct store *store, enum content_kind kind, const char *base,
                    struct content *ret, struct err *err);
 
+/* Return whether @source, such as "name@2", is a version of @base. @source may be NULL. */
+bool content_is_version_of(const char *source, const char *base);
+
+/* Return the version of @base that @spec has, or NULL. It belongs to @spec. */
+const char *content_version_in(const struct spec *spec, enum content_kind kind, const char *base);
+
 /* Make @ret_add of what @given says (kind, base, data, labels) for @stack ("": by hand), the
- * version after the newest. @ret_same is true when the newest is just that; then there is nothing
- * to add.
+ * version after the newest. @ret_same is true when the newest is just that, and no service has
+ * an older one; then there is nothing to add.
  */
 int content_next(struct daemon *d, const struct content *given, const char *stack,
                  struct change_content_add *ret_add, bool *ret_same, struct err *err);

@@ -101,4 +101,10 @@ STAGED_RUN(a_rollback_says_that_it_brings_an_old_secret_back)
     set_secret("update", "new");
     pass_time(20000);
     expect(lines(succeeds(N1, "rollback app"), "app.web has version 1 of secret key again"));
+
+    set_secret("update", "new");
+    expect(!lines(succeeds(N1, "inspect app.web"), "key@1"));
+    const char *updated = succeeds(N1, "secret ls --format {version}");
+    set_secret("update", "new");
+    expect(str_equal(succeeds(N1, "secret ls --format {version}"), updated));
 }

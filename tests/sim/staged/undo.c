@@ -151,6 +151,28 @@ STAGED_RUN(the_files_that_a_rollback_returned_to_keep_its_config)
     succeeds(N1, "plan --exit-code -f app/compose.yaml");
 }
 
+STAGED_RUN(an_update_through_docker_keeps_the_config_that_a_rollback_returned_to)
+{
+    static const char before_version[] = "\"Index\":";
+    form_cluster_of(1);
+    for (int release = 1; release <= 2; release++) {
+        compose("app",
+                "configs: {c: {content: release %d}}\nservices: {a: {image: a, configs: [c]}}",
+                release);
+        succeeds(N1, DEPLOY);
+    }
+    succeeds(N1, "rollback app");
+    const char *version = strstr(succeeds(N1, "docker GET /services/app_a -"), before_version);
+    expect(version);
+    succeeds(N1,
+             "docker POST /services/app_a/update?version=%ld {\"TaskTemplate\":{\"ContainerSpec\":{"
+             "\"Image\":\"a\",\"Env\":[\"ADDED=1\"],"
+             "\"Configs\":[{\"ConfigName\":\"app_c\",\"File\":{\"Name\":\"/c\"}}]}}}",
+             strtol(version + strlen(before_version), NULL, 10));
+    const char *service = succeeds(N1, "inspect app.a");
+    expect(lines(service, "ADDED") && lines(service, "app_c@1") && !lines(service, "app_c@2"));
+}
+
 STAGED_RUN(a_rollback_by_service_act_returns_its_warnings)
 {
     form_cluster_of(1);
