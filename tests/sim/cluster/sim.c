@@ -204,13 +204,25 @@ void sim_converge(struct sim *s)
             clients_check(s->clients, &s->members[id]);
 }
 
-void sim_rest(struct sim *s)
+static struct member *leader_after_rest(struct sim *s)
 {
-    int64_t index = store_index(sim_leader(s)->d->store);
     raft_time end = s->now + (raft_time)IDLE_MS;
     while (s->now < end)
         sim_step(s);
-    struct member *leader = sim_leader(s);
+    return sim_leader(s);
+}
+
+void sim_rest(struct sim *s)
+{
+    const struct member *first = sim_leader(s);
+    const bool is_far = consensus_majority_rtt_ms(first->d->consensus) > 0;
+    int64_t index = store_index(first->d->store);
+    struct member *leader = leader_after_rest(s);
+    /* A leader behind slow links hands over to a nearer voter, whose term begins with one entry. */
+    if (is_far && leader != first) {
+        index++;
+        leader = leader_after_rest(s);
+    }
     SIM_CHECK(s, leader && store_index(leader->d->store) == index,
               "a cluster that is at rest wrote entries after %" PRId64, index);
 }
