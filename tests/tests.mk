@@ -137,7 +137,7 @@ E2E = $(filter-out $(ONLY_LONG) tests/e2e/lib/%,$(wildcard tests/e2e/*/*.sh))
 FAULT = $(filter-out tests/fault/lib.sh,$(wildcard tests/fault/*.sh))
 VM = tests/vm/cgroup2.sh
 DRIVERS = $(addprefix $(O)/tests/,e2e/netdriver e2e/imagedriver e2e/resticdriver e2e/stranger fault/linear fault/writer \
-  fault/rundriver fault/rulechurn unit/runtime/container_test) cri-if-possible
+  fault/rundriver fault/rulechurn fault/ruleload unit/runtime/container_test) cri-if-possible
 # Those that take longest begin first, so that none of them goes on alone in the end.
 LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/volumes/storage e2e/services/breakages e2e/machines/upgrade e2e/machines/package fault/single e2e/network/docker_rules fault/kills \
   e2e/web/ui e2e/cli/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)

@@ -49,13 +49,13 @@ static void make(struct network_state *state, unsigned seed, unsigned n)
     *state = (struct network_state){.node_id = 1,
                                     .underlay = number4(192U << 24 | 2U << 8 | 1),
                                     .pool = {number(pool), NETIP_4_BITS + 10},
-                                    .vxlan_port = 4789,
+                                    .vxlan_port = (uint16_t)(4789 + n / 17 % 2), /* a fixed part */
                                     .vxlan_id = 7401,
                                     .networks = networks,
                                     .peers = peers,
                                     .services = services,
                                     .publishes = publishes};
-    /* Now and then another network: fixed parts change too. */
+    /* Now and then another network: the sets that are not loose change too. */
     state->networks_n = 1 + n / 7 % NETWORKS;
     for (uint32_t i = 0; i < NETWORKS; i++)
         networks[i] = (struct network_prefix){number(pool + (i << 16)), NETIP_4_BITS + 16};

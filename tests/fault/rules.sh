@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The rules of random states, told to the kernel by their differences: they are what a machine that
 # begins with the last state has, also when who told them was killed on the way, or a stranger
-# changed tables of its own, or ours.
+# changed tables of its own, or ours. Connections notice nothing of a change.
 #
 #   SEED=7 KILLS=100 tests/fault/rules.sh
 cd "$(dirname "$0")/../.." || exit 2
@@ -58,6 +58,24 @@ in_one nft flush chain inet wherry forward
 in_one "$churn" "$seed" 600 601 >/dev/null
 afresh 600
 is "a chain that was emptied is filled again" "$(content $one)" "$(content $two)"
+
+# The second namespace is the backends now.
+ip netns exec $two nft flush ruleset
+ip -n $one link add name out type veth peer name in netns $two
+ip -n $one address add 192.0.2.1/24 dev out
+ip -n $two address add 192.0.2.2/24 dev in
+for link in lo out; do ip -n $one link set $link up; done
+for link in lo in; do ip -n $two link set $link up; done
+ip -n $one route add 10.0.0.0/24 via 192.0.2.2
+ip -n $two route add local 10.0.0.0/24 dev lo
+for what in backends networks; do
+    if ! printf '%s\n' 6.17 "$(uname -r)" | sort -VC; then
+        echo "skip connections while $what come and go: before Linux 6.17, a lookup can miss an element that is being replaced"
+        continue
+    fi
+    out=$(in_one "${churn%/*}/ruleload" /run/netns/$two $what 2000 2>&1)
+    is "no connection is refused while $what come and go" "$(sed -E 's/^[1-9][0-9]* made/some made/' <<<"$out")" "some made, 0 refused"
+done
 
 echo "$passed passed, $failed failed"
 [ -z "$WHERRY_COUNTS" ] || echo "$passed $failed 0" >>"$WHERRY_COUNTS"

@@ -36,6 +36,7 @@ void nft_batch_init(struct nft_batch *b, const char *table)
 void nft_batch_release(struct nft_batch *b)
 {
     buf_release(&b->fixed);
+    buf_release(&b->elements);
     buf_release(&b->chains);
     free(b->parts);
     *b = (struct nft_batch){0};
@@ -276,10 +277,9 @@ void nft_set_end(struct nft_batch *b, struct nft_set *set)
         struct nftnl_set *part = set->parts[i];
         nftnl_set_set_str(part, NFTNL_SET_TABLE, b->table);
         nftnl_set_set_str(part, NFTNL_SET_NAME, set->name);
-        nftnl_set_set_u32(part, NFTNL_SET_ID, set->id);
-        struct nlmsghdr *msg = nft_message(NFT_MSG_NEWSETELEM, NLM_F_CREATE, next_seq(b));
+        struct nlmsghdr *msg = nft_message(NFT_MSG_NEWSETELEM, NLM_F_CREATE, LOOSE);
         nftnl_set_elems_nlmsg_build_payload(msg, part);
-        nft_message_end(out(b), msg);
+        nft_message_end(&b->elements, msg);
         nftnl_set_free(part);
     }
     check(b->sets_n < NFT_SETS_MAX && !b->in_chain);
@@ -288,7 +288,7 @@ void nft_set_end(struct nft_batch *b, struct nft_set *set)
         *add_part(b) = set->loose_parts[i];
     }
     b->sets[b->sets_n++] =
-        (struct nft_named){set->name, set->key_len, set->data_type, set->data_len};
+        (struct nft_named){set->name, set->key_len, set->data_type, set->data_len, set->loose};
     b->elements_n += set->elements;
     free(set->loose_parts);
     free(set->parts);
@@ -372,6 +372,7 @@ static void name_version(struct nft_batch *b)
     cleanup_buf struct buf all = BUF_INIT;
     digest_of(b->fixed.data, b->fixed.len, b->fixed_digest);
     buf_append(&all, b->fixed_digest, sizeof(b->fixed_digest));
+    buf_append(&all, b->elements.data, b->elements.len);
     for (size_t i = 0; i < b->parts_n; i++) {
         const struct nft_part *part = &b->parts[i];
         const bool chain = part->set == NFT_PART_CHAIN;

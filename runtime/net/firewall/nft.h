@@ -17,7 +17,7 @@
  * A table has fixed parts, and loose ones that come and go with services and tasks: chains that
  * maps lead to, and elements of sets. From one batch to the next only the difference of the loose
  * ones needs to be told to the kernel. The name of a loose chain stands for what is in it: another
- * content, another name.
+ * content, another name. The elements of a set that is not loose are replaced as a whole.
  *
  * What is built is a function of the calls alone, so that a digest of it, the version, tells
  * whether the kernel has it already. Registers are the kernel's: NFT_REG_1… of 16 bytes,
@@ -59,6 +59,7 @@ enum nft_type {
 struct nft_named {
     const char *name;
     uint32_t key_len, data_type, data_len;
+    bool loose;
 };
 
 /* A loose chain (NFT_PART_CHAIN), or an element of the named set of that number. */
@@ -73,9 +74,10 @@ struct nft_part {
 struct nft_batch {
     const char *table;
     const struct nft_batch *known; /* what the kernel has; NULL: nothing is known to be there */
-    struct buf fixed;  /* messages of what is not loose, without those for the table itself */
-    struct buf chains; /* messages of loose chains and what is in them */
-    bool in_chain;     /* a loose chain is being built */
+    struct buf fixed;              /* messages of sets, and of the chains that are not loose */
+    struct buf elements;           /* messages of the elements of sets that are not loose */
+    struct buf chains;             /* messages of loose chains and what is in them */
+    bool in_chain;                 /* a loose chain is being built */
     uint32_t seq, chain_seq;
     uint32_t set_id;
     size_t chains_n, rules_n, elements_n; /* in all; elements of the named sets */

@@ -73,6 +73,25 @@ static void put_elements(struct buf *out, const struct nft_batch *b,
     }
 }
 
+/* Replace the elements of the sets that are not loose, if they differ. */
+static void put_fixed_elements(struct buf *out, const struct nft_batch *from,
+                               const struct nft_batch *to, uint32_t *seq)
+{
+    const struct buf *elements = &to->elements;
+    if (from->elements.len == elements->len &&
+        (elements->len == 0 || memcmp(from->elements.data, elements->data, elements->len) == 0))
+        return;
+    for (size_t i = 0; i < to->sets_n; i++) {
+        if (to->sets[i].loose)
+            continue;
+        struct nlmsghdr *flush = nft_message(NFT_MSG_DELSETELEM, 0, (*seq)++);
+        mnl_attr_put_strz(flush, NFTA_SET_ELEM_LIST_TABLE, to->table);
+        mnl_attr_put_strz(flush, NFTA_SET_ELEM_LIST_SET, to->sets[i].name);
+        nft_message_end(out, flush);
+    }
+    buf_append(out, elements->data, elements->len);
+}
+
 /* A chain goes with its rules, which the kernel wants to be deleted before. */
 static void put_chain_removal(struct buf *out, const struct nft_batch *b, const char *name,
                               uint32_t *seq)
@@ -110,6 +129,7 @@ int nft_install(struct netlink *nl, const struct nft_batch *b, struct err *err)
     put_table(&all, NFT_MSG_DELTABLE, 0, 3, b->table);
     put_table(&all, NFT_MSG_NEWTABLE, NLM_F_CREATE | NLM_F_ACK, ACK_SEQ, b->table);
     buf_append(&all, b->fixed.data, b->fixed.len);
+    buf_append(&all, b->elements.data, b->elements.len);
     buf_append(&all, b->chains.data, b->chains.len);
     put_elements(&all, b, parts, b->parts_n, false, &seq);
     nft_message_bracket(&all, false, seq);
@@ -147,8 +167,23 @@ bool nft_can_update(const struct nft_batch *from, const struct nft_batch *to)
     return memcmp(from->fixed_digest, to->fixed_digest, sizeof(to->fixed_digest)) == 0;
 }
 
+/* Send the messages of @changes as one transaction. */
+static int commit(struct netlink *nl, const char *table, const struct buf *changes, uint32_t seq,
+                  struct nft_sent *sent, struct err *err)
+{
+    cleanup_buf struct buf all = BUF_INIT;
+    nft_message_bracket(&all, true, 1);
+    buf_append(&all, changes->data, changes->len);
+    /* Fails when the table is not there, which must not be made anew. */
+    put_table(&all, NFT_MSG_NEWTABLE, NLM_F_ACK, ACK_SEQ, table);
+    nft_message_bracket(&all, false, seq);
+    sent->bytes += all.len;
+    sent->commits++;
+    return netlink_batch(nl, all.data, all.len, ACK_SEQ, err);
+}
+
 int nft_update(struct netlink *nl, const struct nft_batch *from, const struct nft_batch *to,
-               size_t *ret_bytes, struct err *err)
+               struct nft_sent *ret, struct err *err)
 {
     static const struct netdiff diff = {.size = sizeof(struct nft_part),
                                         .compare = nft_part_compare,
@@ -157,27 +192,28 @@ int nft_update(struct netlink *nl, const struct nft_batch *from, const struct nf
                                         .drop = drop};
     cleanup_free const struct nft_part **added = mem_alloc(to->parts_n + 1, sizeof(*added));
     cleanup_free const struct nft_part **removed = mem_alloc(from->parts_n + 1, sizeof(*removed));
-    cleanup_buf struct buf all = BUF_INIT;
+    cleanup_buf struct buf chains = BUF_INIT, rest = BUF_INIT;
     struct delta delta = {.added = added, .removed = removed};
     uint32_t seq = to->seq;
     netdiff_sorted(&diff, to->parts, to->parts_n, from->parts, from->parts_n, &delta);
-    *ret_bytes = 0;
+    *ret = (struct nft_sent){0};
     if (delta.added_n == 0 && delta.removed_n == 0)
         return 0;
-    nft_message_bracket(&all, true, 1);
-    /* Fails when the table is not there, which must not be made anew. */
+    /* A packet that is under way during a commit sees the old rules and the new elements. If one
+     * led it to a chain of the same commit, it would find that empty. So chains go ahead, but for
+     * the version, which has no rules and must not come early. */
     for (size_t i = 0; i < delta.added_n; i++)
         if (added[i]->set == NFT_PART_CHAIN)
-            buf_append(&all, to->chains.data + added[i]->offset, added[i]->len);
-    put_elements(&all, from, removed, delta.removed_n, true, &seq);
-    put_elements(&all, to, added, delta.added_n, false, &seq);
+            buf_append(added[i]->rules > 0 ? &chains : &rest, to->chains.data + added[i]->offset,
+                       added[i]->len);
+    put_fixed_elements(&rest, from, to, &seq);
+    put_elements(&rest, from, removed, delta.removed_n, true, &seq);
+    put_elements(&rest, to, added, delta.added_n, false, &seq);
     for (size_t i = 0; i < delta.removed_n; i++)
         if (removed[i]->set == NFT_PART_CHAIN)
-            put_chain_removal(&all, from, removed[i]->key, &seq);
-    put_table(&all, NFT_MSG_NEWTABLE, NLM_F_ACK, ACK_SEQ, to->table);
-    nft_message_bracket(&all, false, seq);
-    *ret_bytes = all.len;
-    return netlink_batch(nl, all.data, all.len, ACK_SEQ, err);
+            put_chain_removal(&rest, from, removed[i]->key, &seq);
+    const int rc = chains.len > 0 ? commit(nl, to->table, &chains, seq, ret, err) : 0;
+    return rc < 0 ? rc : commit(nl, to->table, &rest, seq, ret, err);
 }
 
 int nft_remove(struct netlink *nl, const char *table, struct err *err)

@@ -22,6 +22,12 @@ struct nft_found {
     size_t chains, rules, elements;
 };
 
+/* What an update has sent to the kernel. */
+struct nft_sent {
+    size_t bytes;
+    uint32_t commits; /* each of which counts as one generation */
+};
+
 /* Read what the kernel has of the table of @b. A table without one of its sets counts as one
  * without elements. Takes as long as there is much. */
 int nft_probe(struct netlink *nl, const struct nft_batch *b, struct nft_found *ret,
@@ -36,13 +42,13 @@ int nft_generation(struct netlink *nl, uint32_t *ret, struct err *err);
 /* Replace the table by what was built, with nothing known to be there. */
 int nft_install(struct netlink *nl, const struct nft_batch *b, struct err *err);
 
-/* True when only loose parts differ. */
+/* True when only loose chains and elements differ. */
 bool nft_can_update(const struct nft_batch *from, const struct nft_batch *to);
 
-/* Bring the table from @from to @to, which only differ in loose parts. *@ret_bytes is what that
- * took. Fails, and nothing has changed, when the kernel has not what @from is. */
+/* Bring the table from @from to @to, of which nft_can_update() is true. If the kernel does not have
+ * @from, this fails, and may leave new chains that nothing leads to. */
 int nft_update(struct netlink *nl, const struct nft_batch *from, const struct nft_batch *to,
-               size_t *ret_bytes, struct err *err);
+               struct nft_sent *ret, struct err *err);
 
 /* Delete the table; fine when there is none. */
 int nft_remove(struct netlink *nl, const char *table, struct err *err);

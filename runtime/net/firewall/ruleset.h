@@ -51,8 +51,9 @@ struct ruleset_memory {
 /* How ruleset_sync went. */
 struct ruleset_result {
     bool changed;
-    bool replaced; /* as a whole, and what it had before is not known */
-    size_t bytes;  /* of the last update that told the difference only; 0: none */
+    bool replaced;    /* as a whole, and what it had before is not known */
+    uint32_t commits; /* how many generations of nftables that took */
+    size_t bytes;     /* of the last update that told the difference only; 0: none */
 };
 
 /* Build the table of @plan into the empty batch @b. Pure. */

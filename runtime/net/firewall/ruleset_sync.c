@@ -43,15 +43,17 @@ static bool found_is(const struct nft_found *found, const struct nft_batch *b)
 static int update(struct netlink *nl, struct ruleset_memory *memory, struct nft_batch *b,
                   struct ruleset_result *ret, struct err *err)
 {
-    int rc = nft_update(nl, &memory->last, b, &ret->bytes, err);
+    struct nft_sent sent;
+    int rc = nft_update(nl, &memory->last, b, &sent, err);
     if (rc < 0)
         return rc;
     uint32_t generation;
     struct err later;
-    ret->changed = ret->bytes > 0;
+    *ret = (struct ruleset_result){
+        .changed = sent.commits > 0, .commits = sent.commits, .bytes = sent.bytes};
     /* Ours alone, or somebody's too. */
     bool known = nft_generation(nl, &generation, &later) == 0 &&
-                 generation == memory->generation + ret->changed;
+                 generation == memory->generation + sent.commits;
     remember(memory, b, known, generation);
     return 0;
 }
@@ -68,6 +70,7 @@ static int replace(struct netlink *nl, struct ruleset_memory *memory, struct nft
     if (rc < 0)
         return rc;
     ret->changed = !found_is(&found, b);
+    ret->commits = ret->changed;
     if (ret->changed)
         rc = nft_install(nl, b, err);
     if (rc == 0)
@@ -93,8 +96,8 @@ void ruleset_recheck(struct netlink *nl, struct ruleset_memory *memory)
 void ruleset_excuse(struct ruleset_memory *memory, const struct ruleset_memory *other,
                     const struct ruleset_result *result)
 {
-    if (result->changed && other->known && memory->generation + 1 == other->generation)
-        memory->generation++;
+    if (other->known && memory->generation + result->commits == other->generation)
+        memory->generation = other->generation;
 }
 
 int ruleset_sync_table(struct netlink *nl, const char *table,
