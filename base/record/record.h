@@ -53,6 +53,17 @@ enum field_kind {
     FIELD_KIND_STRINGS, /* char **x; size_t x_n */
 };
 
+/* How a field tells which stack its record is about (node/security/auth/scope.h). */
+enum field_scope {
+    SCOPE_NONE,
+    SCOPE_STACK,         /* "STACK", "STACK.SERVICE" or "STACK.SERVICE.N"; "" is of the cluster */
+    SCOPE_STACK_OR_NONE, /* the same, but "" is for everyone */
+    SCOPE_OWN_STACK,     /* a stack to deploy, which excludes previews */
+    SCOPE_TASK_ID,       /* 0 is for everyone */
+    SCOPE_SERVICE_ID,    /* 0 is for everyone */
+    SCOPE_BY_METHOD,     /* in a request that many methods share: each says what it names */
+};
+
 /* Owned bytes. */
 struct bytes {
     unsigned char *data;
@@ -69,9 +80,10 @@ struct field {
     const struct record_type *type; /* records and lists of them */
     const char *const *names;       /* enums: NULL-terminated, by value */
     bool secret;                    /* printed as "***" */
-    int since;                      /* the level that knows it (level.h); 0: the first */
-    int newer;                      /* enums: values from this one on … */
-    int newer_since;                /* … are of this level; 0: all are of @since */
+    enum field_scope scope;
+    int since;       /* the level that knows it (level.h); 0: the first */
+    int newer;       /* enums: values from this one on … */
+    int newer_since; /* … are of this level; 0: all are of @since */
 };
 
 struct record_type {

@@ -50,12 +50,12 @@ struct empty {
 } RECORD(empty);
 
 struct name_request {
-    char *name;
+    char *name FIELD(.scope = SCOPE_BY_METHOD);
 } RECORD(name_request);
 
 /* "" for all, "stack", "stack.service" or "stack.service.slot". A part is compared whole. */
 struct filter_request {
-    char *name;
+    char *name FIELD(.scope = SCOPE_BY_METHOD);
 } RECORD(filter_request);
 
 /* --- cluster ------------------------------------------------------------------------------ */

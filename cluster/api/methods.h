@@ -11,7 +11,7 @@
 #define WHERRY_CLUSTER_API_METHODS_H
 
 /* A method without VERB_VIEWER or VERB_DEPLOYER requires admin. A method without VERB_SCOPED
- * requires a token for all stacks, because its handler does not check caller_sees(). */
+ * requires a token for all stacks. */
 enum verb_flags {
     VERB_ANYTIME = 1, /* works even before this machine is in a cluster */
     VERB_LOCAL = 2,   /* may be called only on the local socket */
@@ -24,8 +24,7 @@ enum verb_flags {
     VERB_FRESH = 16,
     VERB_VIEWER = 32,   /* viewers, deployers and admins may call it */
     VERB_DEPLOYER = 64, /* deployers and admins may call it */
-    /* Tokens that are limited to some stacks may call it. The handler shows and changes only those
-     * stacks. */
+    /* Tokens that are limited to some stacks may call it. It needs a row in scope_table.c. */
     VERB_SCOPED = 128,
     VERB_CATCH_UP = 256, /* works without a leader too, but waits briefly if this node is behind */
     VERB_SEE = VERB_VIEWER | VERB_SCOPED,

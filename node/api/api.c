@@ -30,6 +30,7 @@
 #include "node/image/local/blobs.h"
 #include "node/image/local/imagejob.h"
 #include "node/image/registry/push.h"
+#include "node/security/auth/scope.h"
 #include "node/security/auth/unix_socket_peer_user.h"
 #include "node/security/trust/certs.h"
 #include "node/security/trust/daemon_state_for_keys.h"
@@ -44,7 +45,7 @@ enum {
 
 static const struct verb verbs[] = {
 #define X(name, request, reply, handler, flags)                                                    \
-    {name, &request##_type, &reply##_type, handler, flags},
+    {name, &request##_type, &reply##_type, handler, flags, SCOPE_OF(handler, flags)},
     API_METHODS(X)
 #undef X
 };
@@ -171,6 +172,16 @@ const struct verb *api_verb(const char *name)
     return NULL;
 }
 
+/* Every handler is called from here, once the state is as fresh as its method needs. */
+static void run_handler(struct api_call *c, const void *request)
+{
+    struct err err;
+    if (scope_check_request(c->daemon->store, &c->caller, c->verb, request, &err) < 0)
+        api_fail(c, &err);
+    else
+        c->verb->handler(c, request);
+}
+
 /* --- the read barrier ------------------------------------------------------------------------- */
 
 struct waiting_call {
@@ -221,7 +232,7 @@ static void on_barrier(void *arg, const struct err *failed)
     if (err.code != 0)
         api_fail(w->call, &err);
     else if (!answer_known(w->call))
-        verb->handler(w->call, w->request);
+        run_handler(w->call, w->request);
     record_release(verb->request, w->request);
     free(w->request);
     free(w);
@@ -337,7 +348,7 @@ void api_dispatch(struct api_call *c, const struct call *call)
         run_after_barrier(c, request);
         return;
     } else {
-        c->verb->handler(c, request);
+        run_handler(c, request);
         record_release(type, request);
     }
     free(request);

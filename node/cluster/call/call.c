@@ -4,13 +4,36 @@
 #include "base/base.h"
 #include "node/common/daemon.h"
 #include "node/security/auth/other_stacks.h"
+#include "node/security/auth/scope.h"
 
 #include <stdarg.h>
+
+static int encode_filtered(const struct api_call *c, const void *record, struct buf *out,
+                           struct err *err)
+{
+    const struct record_type *type = c->verb->reply;
+    cleanup_free void *copy = mem_alloc(1, type->size);
+    record_copy(type, record, copy);
+    const int rv = scope_filter_reply(c->daemon->store, &c->caller, c->verb, copy, err);
+    if (rv == 0)
+        record_encode(type, copy, out);
+    record_release(type, copy);
+    return rv;
+}
 
 void api_reply(struct api_call *c, const void *record)
 {
     cleanup_buf struct buf body = BUF_INIT;
-    record_encode(c->verb->reply, record, &body);
+    struct err err;
+    if (!caller_is_limited(&c->caller)) {
+        record_encode(c->verb->reply, record, &body);
+    } else if (!c->daemon->store) {
+        api_fail_with(c, ERR_UNAVAILABLE, "this node is shutting down");
+        return;
+    } else if (encode_filtered(c, record, &body, &err) < 0) {
+        api_fail(c, &err);
+        return;
+    }
     api_reply_encoded(c, (struct bytes){(unsigned char *)body.data, body.len});
 }
 

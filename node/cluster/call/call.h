@@ -57,10 +57,11 @@ struct api_call {
     struct api_call *web_next, *web_prev;
 };
 
-/* Answer with a record of the API method's reply type (borrowed) and free @c. */
+/* Answer with a record of the API method's reply type (borrowed) and free @c. A limited token
+ * gets only its own rows (scope.h). */
 void api_reply(struct api_call *c, const void *record);
 
-/* Like api_reply(), for a record that is encoded already. */
+/* Like api_reply(), for a record that another node has filtered and encoded for this caller. */
 void api_reply_encoded(struct api_call *c, struct bytes body);
 
 /* Answer with an error and free @c. */

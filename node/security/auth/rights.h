@@ -25,6 +25,7 @@
 #include "store/store.h"
 
 struct api_call;
+struct scope;
 
 typedef void (*api_handler)(struct api_call *c, const void *request);
 
@@ -34,6 +35,7 @@ struct verb {
     const struct record_type *reply;
     api_handler handler;
     unsigned flags;
+    const struct scope *scope; /* NULL unless it has VERB_SCOPED */
 };
 
 struct caller {
