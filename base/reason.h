@@ -51,6 +51,7 @@ struct err;
     X(NO_SUCH_CONFIG, "no_such_config")                                                            \
     X(NO_SUCH_SECRET, "no_such_secret")                                                            \
     X(NO_SUCH_TOKEN, "no_such_token")                                                              \
+    X(NO_SUCH_USER, "no_such_user")                                                                \
     X(NO_SUCH_QUOTA, "no_such_quota")                                                              \
     X(NO_SUCH_CONTEXT, "no_such_context")                                                          \
     X(NO_SUCH_IMAGE, "no_such_image")                                                              \

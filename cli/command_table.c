@@ -105,6 +105,7 @@ const struct command *const all_commands[] = {
     &command_login,
     &command_context,
     &command_token,
+    &command_user,
     &command_version,
     &command_completion,
     &command_manual,
@@ -135,7 +136,8 @@ const struct help_line command_overview[] = {
     {"backup", "back up off site, and restore stacks from there"},
     {"machine, node", "add, upgrade and remove machines; list and drain nodes"},
     {"cluster", "settings, events, alerts, quotas; restore a lost cluster"},
-    {"login, context, token", "use a cluster from another machine, and manage access"},
+    {"login, context", "use a cluster from another machine"},
+    {"user, token", "give access to people and programs"},
     {0},
 };
 

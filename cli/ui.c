@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ui: create a link that logs in to the web UI, and open it in a browser. */
+/* ui: open the web UI in a browser with a link that logs in, or publish it under a host name. */
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/fs/file.h"
@@ -110,10 +110,16 @@ static void explain_remote_access(struct cli *cli, const struct link_reply *repl
     const char *node = str_or_empty(reply->node);
     int port = port_of(reply);
     struct err ignored;
+    if (reply->published) {
+        printf("That link is only reachable from %s. From anywhere else, log in at %s/\n"
+               "with a token, or with a link from 'wherry user invite'.\n",
+               node, reply->published);
+        return;
+    }
     if (!reply->local && port_forward_check_web_ui(cli, &ignored) == ERR_DENIED) {
         printf("It is only reachable from %s, and this token may not open a tunnel.\n"
-               "Ask an admin to start the daemon with --http 0.0.0.0:%d.\n",
-               node, port);
+               "Ask an admin to run 'wherry ui publish'.\n",
+               node);
         return;
     }
     if (reply->local) {
@@ -124,7 +130,7 @@ static void explain_remote_access(struct cli *cli, const struct link_reply *repl
         printf("It is only reachable from %s. First run 'ssh -L %d:localhost:%d %s',\n", node, port,
                port, destination);
     }
-    printf("or start the daemon with --http 0.0.0.0:%d.\n", port);
+    puts("or give it a host name with 'wherry ui publish'.");
 }
 
 /* Returns only if it fails. The node's own port comes first, because a browser keeps its login and
@@ -179,6 +185,98 @@ static int run_ui(struct cli *cli, const void *options, int words_n, char **word
     return 0;
 }
 
+struct publish_options {
+    const char *forward_auth, *provider;
+    struct arg_number port;
+    bool cluster_ca, no_forward_auth;
+};
+
+static int run_publish(struct cli *cli, const void *options, int words_n, char **words,
+                       struct err *err)
+{
+    const struct publish_options *o = options;
+    cleanup_of(publish_request) struct publish_request request = {
+        .host = str_copy(words[0]),
+        .cluster_ca = o->cluster_ca,
+        .forward_auth = str_copy(o->forward_auth),
+        .provider = str_copy(o->provider),
+        .port = o->port.value,
+        .no_forward_auth = o->no_forward_auth};
+    cleanup_of(publish_reply) struct publish_reply reply = {0};
+    (void)words_n;
+    /* An unset variable must neither open the site nor end it. */
+    if (!*words[0] || (o->forward_auth && !*o->forward_auth))
+        return err_set(err, ERR_INVALID, "%s must not be empty",
+                       *words[0] ? "--forward-auth" : "the host name");
+    if (cli_call(cli, "page.publish", &request, &reply, err) < 0)
+        return err->code;
+    if (cli->json) {
+        cli_print_json_one(cli, &publish_reply_type, &reply);
+        return 0;
+    }
+    printf("The web UI is published at %s\n"
+           "Point that name at your nodes. 'wherry ingress ls' shows its certificate.\n",
+           str_or_empty(reply.url));
+    if (reply.cluster_ca)
+        puts("Browsers trust that once they have the CA from 'wherry ingress ca'.");
+    if (reply.forward_auth)
+        printf("Everyone must first sign in at %s.\n", reply.forward_auth);
+    printf("To let a person in, run 'wherry user invite --role ROLE %sNAME'.\n",
+           reply.forward_auth ? "--identity ID " : "");
+    return 0;
+}
+
+static const struct command ui_publish = {
+    .name = "publish",
+    .usage = "[--cluster-ca] [--forward-auth SERVICE --provider NAME [--port PORT] | "
+             "--no-forward-auth] HOST",
+    .summary = "serve the web UI and git's webhooks under a host name",
+    .details = "Serve the web UI, the HTTP API and the webhooks of git sources at https://HOST,\n"
+               "through the ingress of every node. It gets a certificate as any other site does.\n"
+               "Run the command again to change the name. Single sign-on then stays as it is,\n"
+               "unless you give --forward-auth or --no-forward-auth.",
+    .examples =
+        "  wherry ui publish wherry.example.com\n"
+        "  wherry ui publish --forward-auth sso.proxy --provider oauth2-proxy ui.example.com\n",
+    .options =
+        (const struct arg_option[]){
+            ARG_OPTION(struct publish_options, ARG_FLAG, cluster_ca, 0, "cluster-ca", NULL,
+                       "use the CA of 'wherry ingress ca', even for a public name"),
+            ARG_OPTION(struct publish_options, ARG_TEXT, forward_auth, 0, "forward-auth", "SERVICE",
+                       "require single sign-on at this STACK.SERVICE"),
+            ARG_OPTION(struct publish_options, ARG_TEXT, provider, 0, "provider", "NAME",
+                       "what that service is: authelia, authentik or oauth2-proxy"),
+            ARG_OPTION(struct publish_options, ARG_NUMBER, port, 0, "port", "PORT",
+                       "its port, if that is not the usual one"),
+            ARG_OPTION(struct publish_options, ARG_FLAG, no_forward_auth, 0, "no-forward-auth",
+                       NULL, "turn single sign-on off"),
+            ARG_END,
+        },
+    .options_size = sizeof(struct publish_options),
+    .words_min = 1,
+    .words_max = 1,
+    .json = true,
+    .run = run_publish,
+};
+
+static int run_unpublish(struct cli *cli, const void *options, int words_n, char **words,
+                         struct err *err)
+{
+    cleanup_of(publish_reply) struct publish_reply reply = {0};
+    (void)options, (void)words_n, (void)words;
+    return cli_call(cli, "page.publish", &(struct publish_request){0}, &reply, err);
+}
+
+static const struct command ui_unpublish = {
+    .name = "unpublish",
+    .usage = "",
+    .summary = "stop serving the web UI under a host name",
+    .details = "Stop serving the web UI and webhooks through the ingress, and forget the settings\n"
+               "of single sign-on. Users and their logins stay.",
+    .examples = "  wherry ui unpublish\n",
+    .run = run_unpublish,
+};
+
 const struct command command_ui = {
     .name = "ui",
     .usage = "[--role ROLE] [--ttl DURATION] [--no-browser] [--[no-]tunnel] [-q] [--json]",
@@ -211,4 +309,5 @@ const struct command command_ui = {
     .json = true,
     .quiet = true,
     .run = run_ui,
+    .subcommands = (const struct command *const[]){&ui_publish, &ui_unpublish, NULL},
 };

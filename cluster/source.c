@@ -55,7 +55,7 @@ void sources_remote(const uv_tcp_t *tcp, char *out, size_t size)
 
 /* The entry of @name: the one there is, a free one, or that of the source unheard of for longest.
  */
-static struct source *find(struct sources *s, const char *name, int64_t now_ms)
+static struct source *find(struct sources *s, const char *name, int64_t full, int64_t now_ms)
 {
     struct source *oldest = &s->all[0];
     for (size_t i = 0; i < s->n; i++) {
@@ -66,18 +66,24 @@ static struct source *find(struct sources *s, const char *name, int64_t now_ms)
     }
     if (s->n < SOURCES_MAX)
         oldest = &s->all[s->n++];
-    *oldest = (struct source){.left_milli = (int64_t)SOURCE_BURST * MILLI, .at_ms = now_ms};
+    *oldest = (struct source){.left_milli = full, .at_ms = now_ms};
     str_fill(oldest->name, sizeof(oldest->name), name);
     return oldest;
 }
 
 bool sources_admit(struct sources *sources, const char *name, int64_t now_ms)
 {
-    struct source *source = find(sources, name, now_ms);
-    int64_t full = (int64_t)SOURCE_BURST * MILLI;
+    return sources_take(sources, name, SOURCE_BURST, SOURCE_PER_SECOND, now_ms);
+}
+
+bool sources_take(struct sources *sources, const char *name, int burst, int per_second,
+                  int64_t now_ms)
+{
+    int64_t full = (int64_t)burst * MILLI;
+    struct source *source = find(sources, name, full, now_ms);
     int64_t passed = now_ms > source->at_ms ? now_ms - source->at_ms : 0;
-    /* A second gives SOURCE_PER_SECOND, so a millisecond as many thousandths. */
-    source->left_milli += passed > full ? full : passed * SOURCE_PER_SECOND;
+    /* A second gives @per_second, so a millisecond as many thousandths. */
+    source->left_milli += passed > full ? full : passed * per_second;
     if (source->left_milli > full)
         source->left_milli = full;
     source->at_ms = now_ms;

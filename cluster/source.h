@@ -47,4 +47,8 @@ void sources_remote(const uv_tcp_t *tcp, char *out, size_t size);
 /* Take a handshake out of the bucket of @name. False: it is empty. */
 bool sources_admit(struct sources *sources, const char *name, int64_t now_ms);
 
+/* The same for a bucket that holds @burst, and gains @per_second. */
+bool sources_take(struct sources *sources, const char *name, int burst, int per_second,
+                  int64_t now_ms);
+
 #endif

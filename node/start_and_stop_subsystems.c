@@ -24,6 +24,7 @@
 #include "node/frontend/session/daemon_state_for_sessions.h"
 #include "node/frontend/session/session.h"
 #include "node/frontend/session/tunnel.h"
+#include "node/frontend/web/published.h"
 #include "node/image/builds/builds.h"
 #include "node/image/local/blobs.h"
 #include "node/image/local/daemon_state_for_images.h"
@@ -225,6 +226,7 @@ static const struct part {
     {STAGE_NODE, NO_WITNESS, .start = start_notify},
     {STAGE_NODE, NO_WITNESS, .start = start_dns, .on_change = tell_dns, .stop = stop_dns},
     {STAGE_NODE, NO_WITNESS, .start = ingress_start},
+    {STAGE_NODE, NO_WITNESS, .start = published_start},
     {STAGE_NODE, NO_WITNESS, .start = floating_ip_start},
     {STAGE_NODE, NO_WITNESS, .start = task_history_start},
     {STAGE_NODE, NO_WITNESS, .start = reconcile_start},

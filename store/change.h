@@ -126,6 +126,10 @@
     X(LIVE_MOVE, 194, live_move)                                                                   \
     X(POOL_REPORT, 195, pool_report)                                                               \
     X(TASK_LAYERS, 196, task_layers)                                                               \
+    X(USER_INVITE, 197, user_invite)                                                               \
+    X(USER_LOGIN, 198, user_login)                                                                 \
+    X(USER_LOGOUT, 199, user_logout)                                                               \
+    X(UI_SET, 200, ui_set)                                                                         \
     X(NODE_HOLD, 186, node_hold)                                                                   \
     X(DNS_SET, 58, dns_set)                                                                        \
     X(DNS_REMOVE, 59, dns_remove)
@@ -247,10 +251,36 @@ struct change_token_remove {
     int64_t token_id;
 } RECORD(change_token_remove);
 
-/* As TOKEN_REMOVE, and an event says so. */
+/* As TOKEN_REMOVE, and an event says so. A user's logins and invitation go with it. */
 struct change_token_delete {
     int64_t token_id;
 } RECORD(change_token_delete);
+
+/* Create a user, or with only its name find it. Its invitation, if it has no identity, replaces the
+ * earlier one. Result id: the user's. */
+struct change_user_invite {
+    struct token user;
+    bool is_new;
+    struct token invitation; /* its hash, CA, expiry and maker */
+} RECORD(change_user_invite);
+
+/* Give a user a login, which uses up the invitation. Without one, the user must have an identity.
+ * Result id: the login's. */
+struct change_user_login {
+    int64_t invitation_id;
+    struct token login; /* its user, hash, CA, expiry and maker */
+} RECORD(change_user_login);
+
+/* Revoke one login of a user, or with 0 all of them and its invitation. */
+struct change_user_logout {
+    int64_t user_id;
+    int64_t login_id;
+} RECORD(change_user_logout);
+
+/* Publish the web UI as @site, or without a host stop that. */
+struct change_ui_set {
+    struct route_spec site;
+} RECORD(change_ui_set);
 
 /* Short name and spec of one service of a deploy. */
 struct deploy_service {

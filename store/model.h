@@ -109,7 +109,8 @@ struct cluster {
     bool require_post FIELD(.since = 11);           /* the HTTP API refuses changes by GET */
     struct outside_use *outside FIELD(.since = 12); /* the parts of @pool that networks avoid */
     size_t outside_n;
-    bool safe_deploys FIELD(.since = 12); /* see node/plan/safe_defaults.h */
+    bool safe_deploys FIELD(.since = 12);    /* see node/plan/safe_defaults.h */
+    struct route_spec ui FIELD(.since = 12); /* see store/network/ui_site.h; no host: none */
     /* How often it was recovered from a lost quorum. */
     int64_t epoch;
     int64_t created_ms;
@@ -608,9 +609,11 @@ enum token_role {
 } WORDS(token_role);
 
 enum {
-    TOKENS_MAX = 1000,     /* that have not expired */
-    TOKEN_STACKS_MAX = 64, /* of one token */
-    TOKEN_MAKER_MAX = 200, /* bytes of created_by */
+    TOKENS_MAX = 1000,       /* that have not expired */
+    TOKEN_STACKS_MAX = 64,   /* of one token */
+    TOKEN_MAKER_MAX = 200,   /* bytes of created_by */
+    USER_LOGINS_MAX = 10,    /* of one user; one more replaces the oldest */
+    USER_IDENTITY_MAX = 254, /* bytes */
 };
 
 /* What somebody who comes from outside shows. Only its hash is kept. */
@@ -633,7 +636,19 @@ struct token {
     int64_t used_by FIELD(.since = 10); /* that node's ID */
     char **domains FIELD(.since = 11); /* in which its stacks may have sites; none: any free name */
     size_t domains_n;
+    /* A user has rights, but nobody knows its secret. Its logins and its invitation are tokens that
+     * have a secret, and no rights of their own. */
+    bool is_user FIELD(.since = 12);
+    char *identity FIELD(.since = 12);  /* of a user: what single sign-on calls it; "": none */
+    int64_t user_id FIELD(.since = 12); /* of a login or an invitation */
+    bool is_invitation FIELD(.since = 12);
 } RECORD(token);
+
+/* True for a user, a login or an invitation. */
+static inline bool token_is_of_user(const struct token *token)
+{
+    return token->is_user || token->user_id != 0;
+}
 
 enum {
     REGISTRIES_MAX = 64,
@@ -751,7 +766,7 @@ struct dns_record {
 /* Every value of event.kind. */
 #define EVENT_KINDS                                                                                \
     "certificate", "cluster", "config", "dns", "job", "network", "node", "registry", "secret",     \
-        "service", "stack", "task", "token", "volume"
+        "service", "stack", "task", "token", "user", "volume"
 
 enum event_severity {
     EVENT_INFO,

@@ -33,7 +33,7 @@ cli/mounts                 | local files and folders that a Compose file mounts 
 cli/builds                 | the images that a Compose file builds                      | cli
 cli/common                 | options, and which node a command calls                    | cli/compose cli/text
 cli/kube                   | translates Kubernetes manifests into a Compose document    | cli/compose cli/text
-cli/compose                | the Compose reader                                         | cli/text store/network/network_gateway store/spec/health_check
+cli/compose                | the Compose reader                                         | cli/text store/network/network_gateway store/network/forward_auth store/spec/health_check
 cli/text                   | terminal input and output                                  |
 node                       | the daemon: wires the other directories together           | node cluster scheduler runtime store base
 node/host                  | whether this machine can be a node: checks and a trial     | node

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* token: what lets machines join, and command lines elsewhere call. */
+#include "cli/cluster/token.h"
+
 #include "base/base.h"
 #include "base/net/hostport.h"
 #include "base/time/clock.h"
@@ -150,8 +152,7 @@ static int read_role(const char *text, enum token_role *ret, struct err *err)
                    text);
 }
 
-/* "*.Example.com." becomes "example.com". */
-static char *plain_domain(const char *text)
+char *token_plain_domain(const char *text)
 {
     text += str_starts(text, "*.") ? strlen("*.") : 0;
     char *domain = str_printf("%.*s", (int)strlen(text) - str_ends(text, "."), text);
@@ -183,7 +184,7 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
             "--stack requires --role deployer or --role viewer: admins have access to everything");
     cleanup_of(token_request) struct token_request owned = {0};
     for (size_t i = 0; i < o->domains.n; i++)
-        LIST_ADD(owned.domains) = plain_domain(o->domains.items[i]);
+        LIST_ADD(owned.domains) = token_plain_domain(o->domains.items[i]);
     request.domains = owned.domains;
     request.domains_n = owned.domains_n;
     int rv = make_token(cli, &request, err);

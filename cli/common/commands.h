@@ -27,6 +27,6 @@ extern const struct command command_attach, command_backup, command_backup_inspe
     command_release_copies, command_restart, command_restore, command_rm, command_rollback,
     command_rollout, command_run, command_scale, command_secret, command_start, command_status,
     command_stop, command_support, command_token, command_ui, command_uninstall, command_unlock,
-    command_upgrade, command_usage, command_version, command_volume, command_why;
+    command_upgrade, command_usage, command_user, command_version, command_volume, command_why;
 
 #endif

@@ -257,11 +257,17 @@ static int run_webhook(struct cli *cli, const void *options, int words_n, char *
         return err->code;
     if (cli->json)
         cli_print_json_one(cli, &git_set_reply_type, &reply);
+    else if (!o->remove && *str_or_empty(reply.webhook_url))
+        printf("Add a webhook for push events to the repository:\n\n"
+               "  URL:     %s\n"
+               "  Secret:  %s\n\n"
+               "The secret is not shown again.\n",
+               reply.webhook_url, str_or_empty(reply.webhook_secret));
     else if (!o->remove)
         printf("Add a webhook for push events to the repository:\n\n"
                "  URL:     https://NODE:PORT%s\n"
                "  Secret:  %s\n\n"
-               "NODE:PORT is the HTTP API of any node (see 'wherry node run --http').\n"
+               "NODE:PORT is the HTTP API of any node. For a host name, run 'wherry ui publish'.\n"
                "The secret is not shown again.\n",
                str_or_empty(reply.webhook_path), str_or_empty(reply.webhook_secret));
     return 0;

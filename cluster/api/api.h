@@ -42,6 +42,7 @@
 #include "cluster/api/api_standalone.h"
 #include "cluster/api/api_storage.h"
 #include "cluster/api/api_ui.h"
+#include "cluster/api/api_user.h"
 #include "cluster/api/methods.h"
 #include "store/model.h"
 
@@ -176,6 +177,7 @@ struct session_reply {
     int64_t expires_ms; /* 0: never */
     char **addresses;   /* "10.0.0.1:7401", of all members, by node id */
     size_t addresses_n;
+    bool is_login; /* the token is a login of the user @name */
 } RECORD(session_reply);
 
 /* Dial a member where its address in our book is of no use any more. */

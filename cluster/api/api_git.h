@@ -51,6 +51,7 @@ struct git_set_reply {
     char *webhook_path;   /* the webhook's URL path on the HTTP API of any node */
     char **warnings;
     size_t warnings_n;
+    char *webhook_url; /* its whole URL, if the web UI is published */
 } RECORD(git_set_reply);
 
 struct git_stack_info {

@@ -29,8 +29,9 @@ struct link_reply {
     char *link; /* a one-time login link; "": there was no token to log in with */
     int64_t expires_ms;
     char *node;
-    bool loopback; /* the web UI is reachable only from the machine of @node */
-    bool local;    /* the caller is on the machine of @node */
+    bool loopback;   /* the web UI is reachable only from the machine of @node */
+    bool local;      /* the caller is on the machine of @node */
+    char *published; /* the URL at which the ingress serves the web UI; "": none */
 } RECORD(link_reply);
 
 struct rights_reply {

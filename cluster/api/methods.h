@@ -51,6 +51,10 @@ enum verb_flags {
     X("token.list", empty, token_list_reply, api_token_list, VERB_READ)                            \
     X("token.remove", name_request, empty, api_token_remove, VERB_FRESH)                           \
     X("token.rotate", name_request, token_reply, api_token_rotate, VERB_FRESH)                     \
+    X("user.invite", invite_request, invite_reply, api_user_invite, VERB_FRESH)                    \
+    X("user.list", name_request, user_list_reply, api_user_list, VERB_READ)                        \
+    X("user.logout", logout_request, empty, api_user_logout, VERB_FRESH)                           \
+    X("user.remove", name_request, empty, api_user_remove, VERB_FRESH)                             \
     X("quota.set", change_quota_set, empty, api_quota_set, 0)                                      \
     X("quota.list", empty, quota_list_reply, api_quota_list, VERB_READ | VERB_SEE)                 \
     X("quota.remove", change_quota_remove, empty, api_quota_remove, 0)                             \
@@ -122,6 +126,9 @@ enum verb_flags {
     X("event.list", event_request, event_reply, api_event_list, VERB_SEE)                          \
     X("page.link", link_request, link_reply, api_page_link, VERB_SEE)                              \
     X("page.connect", port_connect_request, port_connect_reply, api_page_connect, VERB_VIEWER)     \
+    X("page.publish", publish_request, publish_reply, api_page_publish, VERB_FRESH)                \
+    X("page.login", login_request, login_reply, api_page_login, VERB_SEE)                          \
+    X("page.logout", empty, empty, api_page_logout, VERB_SEE)                                      \
     X("page.rights", empty, rights_reply, api_page_rights, VERB_SEE)                               \
     X("usage.list", usage_request, usage_reply, api_usage_list, VERB_MEMBERS | VERB_SEE)           \
     X("compose.inspect", name_request, pasted_source, api_compose_inspect,                         \

@@ -103,6 +103,7 @@ static void call_free(struct api_call *c)
         quota_give(&c->daemon->verbs->quota, c->from);
     callers_done(c);
     caller_release(&c->caller);
+    free(c->http_identity);
     free(c);
 }
 

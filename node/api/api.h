@@ -51,6 +51,14 @@ typedef void (*token_made_cb)(struct api_call *c, const struct err *err,
 bool api_token_make(struct api_call *c, const struct token_request *request, token_made_cb cb,
                     struct err *err);
 
+/* Give @token, which has its kind, a new secret, its maker and its end after @ttl_ms (0: none).
+ * Returns the secret, which the caller frees, or NULL with @err. */
+char *api_token_draft(struct api_call *c, int64_t ttl_ms, struct token *token, struct err *err);
+
+/* Return the URL at which other machines reach the web UI, without a final slash, or NULL if they
+ * do not. The caller frees it. */
+char *api_page_public_url(struct daemon *d);
+
 /* False after @c failed: what is mounted at volume @name by its options is not in its folder. */
 bool api_volume_is_folder(struct api_call *c, const char *name);
 

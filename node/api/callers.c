@@ -130,6 +130,16 @@ static bool is_forwarded_halt(const struct api_call *c, const struct call *call)
     return c->from != 0 && str_equal(call->verb, "service.halt");
 }
 
+/* An invitation or an identity is good for nothing but a login. */
+static int read_caller(struct api_call *c, const struct call *call, struct err *err)
+{
+    struct daemon *d = c->daemon;
+    if (str_equal(call->verb, "page.login"))
+        return caller_from_invitation(d->store, call->token, c->http_identity, daemon_now_ms(d),
+                                      &c->caller, err);
+    return caller_from_token(d->store, call->token, daemon_now_ms(d), &c->caller, err);
+}
+
 static bool needs_confirming(const struct daemon *d, const struct call *call)
 {
     if (has_current_state(d))
@@ -372,8 +382,7 @@ static bool settle(struct callers *callers, struct refused *r, int64_t now)
     struct err err;
     bool current = !d->stopping && has_current_state(d);
     r->certain |= current;
-    if (r->whole && current &&
-        caller_from_token(d->store, r->call.token, daemon_now_ms(d), &r->c->caller, &err) == 0) {
+    if (r->whole && current && read_caller(r->c, &r->call, &err) == 0) {
         let_in(callers, r->c);
         api_dispatch(r->c, &r->call);
         return true;
@@ -461,7 +470,7 @@ int callers_admit(struct callers *callers, struct api_call *c, const struct call
     bool checked = is_forwarded_halt(c, call);
     if (!checked && callers_check_state(d, err) < 0)
         return ERR_UNAVAILABLE;
-    int rv = caller_from_token(d->store, call->token, daemon_now_ms(d), &c->caller, err);
+    int rv = read_caller(c, call, err);
     if (rv == 0 && !checked && needs_confirming(d, call))
         return confirm_later(callers, c, call, err);
     if (rv == 0) {

@@ -13,6 +13,23 @@ enum {
     HEADER_NAME_MAX = 64,
 };
 
+/* From each program's documentation for Traefik. */
+const char *const forward_auth_provider_names[] = {"authelia", "authentik", "oauth2-proxy", NULL};
+const struct forward_auth_provider forward_auth_providers[] = {
+    {9091,
+     "/api/authz/forward-auth",
+     NULL,
+     {"Remote-User", "Remote-Groups", "Remote-Email", "Remote-Name"},
+     "Remote-User"},
+    {9000,
+     AUTHENTIK_CALLBACK "/auth/traefik",
+     AUTHENTIK_CALLBACK,
+     {"X-Authentik-*"},
+     "X-Authentik-Username"},
+    /* Its /oauth2/auth does not redirect. */
+    {4180, "/", "/oauth2", {"X-Auth-Request-*"}, "X-Auth-Request-Email"},
+};
+
 bool forward_auth_is_on(const struct route_spec *route)
 {
     return *str_or_empty(route->rules.forward_auth.service) != '\0';

@@ -12,6 +12,20 @@ enum {
     FORWARD_AUTH_LIST_MAX = 32, /* the most headers, and the most exempt paths, of a route */
 };
 
+#define AUTHENTIK_CALLBACK "/outpost.goauthentik.io"
+
+/* The settings that a well-known auth service needs. */
+struct forward_auth_provider {
+    int port;
+    const char *path, *callback;
+    const char *headers[5];
+    const char *identity; /* the header with a name that its users cannot choose themselves */
+};
+
+/* The providers, in the order of their names, which end with NULL. */
+extern const char *const forward_auth_provider_names[];
+extern const struct forward_auth_provider forward_auth_providers[];
+
 /* True if @route asks an auth service whether to allow each request. */
 bool forward_auth_is_on(const struct route_spec *route);
 

@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 
 const top = fileURLToPath(new URL("../../", import.meta.url));
 const require = createRequire(`${top}build/page-tests/`);
-const { PREFIX, SHOTS, ONLY, LONG, PATIENCE_MS = 120000 } = process.env;
+const { PREFIX, PUBLISHED, FLOATING, SHOTS, ONLY, LONG, PATIENCE_MS = 120000 } = process.env;
 
 /** Runs a line of shell with the functions of tests/e2e/lib.sh. */
 export async function lab(line) {
@@ -18,10 +18,14 @@ export async function lab(line) {
   return stdout.trim();
 }
 
-export const url = `https://${PREFIX}.1:7480/`;
+export const url = PUBLISHED ? `https://${PUBLISHED}/` : `https://${PREFIX}.1:7480/`;
+const origins = PUBLISHED ? [url, "https://login.test/"] : [url];
 export const browser = await require("playwright-core").chromium.launch({
   executablePath: process.env.CHROMIUM ?? (await lab("command -v chromium")),
-  args: ["--disable-gpu", "--disable-quic", "--no-proxy-server", "--ignore-certificate-errors"],
+  args: [
+    ...["--disable-gpu", "--disable-quic", "--no-proxy-server", "--ignore-certificate-errors"],
+    ...(FLOATING ? [`--host-resolver-rules=MAP *.test ${FLOATING}`] : []),
+  ],
 });
 export const DESKTOP = { width: 1440, height: 900 },
   PHONE = { width: 390, height: 844 };
@@ -37,13 +41,8 @@ page.on(
   (m) => m.type() === "error" && !m.text().startsWith("Failed to load resource") && faults.push(m.text()),
 );
 page.on("request", (request) => {
-  if (
-    !request
-      .url()
-      .replace(/^blob:/, "")
-      .startsWith(url)
-  )
-    faults.push(`a request to ${request.url()}`);
+  const address = request.url().replace(/^blob:/, "");
+  if (!origins.some((origin) => address.startsWith(origin))) faults.push(`a request to ${address}`);
   if (request.url().includes("/v1/") && request.method() !== "POST") faults.push(`a GET of ${request.url()}`);
 });
 

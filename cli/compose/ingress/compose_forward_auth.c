@@ -2,25 +2,9 @@
 #include "cli/compose/ingress/compose_forward_auth.h"
 
 #include "base/base.h"
+#include "store/network/forward_auth.h"
 
 #include <strings.h>
-
-#define AUTHENTIK_CALLBACK "/outpost.goauthentik.io"
-
-/* From each program's documentation for Traefik. */
-static const char *const provider_names[] = {"authelia", "authentik", "oauth2-proxy", NULL};
-static const struct provider {
-    int port;
-    const char *path, *callback;
-    const char *headers[5];
-} providers[] = {
-    {9091,
-     "/api/authz/forward-auth",
-     NULL,
-     {"Remote-User", "Remote-Groups", "Remote-Email", "Remote-Name"}},
-    {9000, AUTHENTIK_CALLBACK "/auth/traefik", AUTHENTIK_CALLBACK, {"X-Authentik-*"}},
-    {4180, "/", "/oauth2", {"X-Auth-Request-*"}}, /* its /oauth2/auth does not redirect */
-};
 
 /* A service of this file, by its name or its container_name; else NULL. */
 static const char *service_called(const struct reader *r, const char *name)
@@ -119,7 +103,7 @@ static const struct compose_key auth_keys[] = {
     {"exempt", .read = read_exempt},
 };
 
-static void add_defaults(const struct provider *provider, const struct yaml *map,
+static void add_defaults(const struct forward_auth_provider *provider, const struct yaml *map,
                          struct forward_auth *auth)
 {
     if (!auth->port)
@@ -143,9 +127,10 @@ void compose_read_forward_auth(struct reader *r, const struct yaml *route,
     const struct yaml *provider = yaml_get(value, "provider");
     if (value->kind == YAML_MAP)
         compose_section(r, value, auth_keys, ARRAY_SIZE(auth_keys), auth);
-    const int choice = provider ? compose_read_choice(r, provider, provider_names) : -1;
+    const int choice =
+        provider ? compose_read_choice(r, provider, forward_auth_provider_names) : -1;
     if (choice >= 0)
-        add_defaults(&providers[choice], value, auth);
+        add_defaults(&forward_auth_providers[choice], value, auth);
     drop_final_slash(auth->callback);
     if (r->errs->n == errors && (!auth->service || !auth->port || !auth->path))
         compose_error(r, value,

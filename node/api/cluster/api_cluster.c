@@ -258,7 +258,8 @@ void api_session(struct api_call *c, const void *request)
                                   .node = str_copy(d->name),
                                   .name = str_copy(str_or_empty(token->name)),
                                   .role = str_copy(token_role_names[token->role]),
-                                  .expires_ms = token_end_ms(token)};
+                                  .expires_ms = token_end_ms(token),
+                                  .is_login = c->caller.login_id != 0};
     reply.stacks = mem_alloc(token->stacks_n, sizeof(*reply.stacks));
     for (size_t i = 0; i < token->stacks_n; i++)
         reply.stacks[reply.stacks_n++] = str_copy(token->stacks[i]);

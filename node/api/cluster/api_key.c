@@ -123,7 +123,7 @@ static int64_t count_tokens_before(struct daemon *d, const unsigned char hash[DI
     int64_t count = 0;
     store_list(d->store, TABLE_TOKEN, BY_NONE, 0, &tokens, &n);
     for (size_t i = 0; i < n; i++)
-        count += !is_hash(&tokens[i].ca, hash);
+        count += !tokens[i].is_user && !is_hash(&tokens[i].ca, hash);
     record_free_list(&token_type, tokens, n);
     return count;
 }

@@ -38,19 +38,25 @@ static void on_written(void *arg, const struct change_result *result)
     work_free(work);
 }
 
-/* A token of @like's kind and rights, with a new secret whose hash goes to @ret_hash. */
-static struct token_work *draw(struct api_call *c, const struct token *like, token_made_cb cb,
-                               struct bytes *ret_hash, struct bytes *ret_ca, struct err *err)
+/* Return a new secret, or NULL. Its hashes go to @ret_hash and @ret_ca. */
+static char *draw_secret(struct api_call *c, enum token_kind kind, struct bytes *ret_hash,
+                         struct bytes *ret_ca, struct err *err)
 {
     char *text;
-    enum token_kind kind;
     unsigned char ca_hash[32];
     unsigned char secret_hash[32];
-    if (token_make(c->daemon->identity, like->kind, &text, err) < 0)
+    if (token_make(c->daemon->identity, kind, &text, err) < 0)
         return NULL;
     check(token_parse(text, &kind, ca_hash, secret_hash, err) == 0);
     bytes_set(ret_hash, secret_hash, sizeof(secret_hash));
     bytes_set(ret_ca, ca_hash, sizeof(ca_hash));
+    return text;
+}
+
+/* The work for a token like @like, whose secret @text is taken. */
+static struct token_work *work_new(struct api_call *c, const struct token *like, char *text,
+                                   token_made_cb cb)
+{
     struct token copy;
     record_copy(&token_type, like, &copy);
     struct token_work *work = mem_alloc(1, sizeof(*work));
@@ -76,42 +82,43 @@ static struct token_work *draw(struct api_call *c, const struct token *like, tok
 
 /* --- make ------------------------------------------------------------------------------------- */
 
+char *api_token_draft(struct api_call *c, int64_t ttl_ms, struct token *token, struct err *err)
+{
+    struct daemon *d = c->daemon;
+    char title[80];
+    if (ttl_ms < 0 || ttl_ms > (int64_t)TTL_DAYS_MAX * DAY_MS) {
+        err_set(err, ERR_INVALID, "the time to live must be between 0 and %d days", TTL_DAYS_MAX);
+        return NULL;
+    }
+    const int64_t now = daemon_now_ms(d), state_ms = store_time_ms(d->store);
+    caller_title(&c->caller, title, sizeof(title));
+    token->created_by = str_printf("%.80s%s%s", d->name, *title ? ", " : "", title);
+    token->expires_ms = token_expiry_ms(ttl_ms ? now + ttl_ms : 0, now, state_ms);
+    token->created_ms = state_ms > now ? state_ms : now;
+    return draw_secret(c, token->kind, &token->hash, &token->ca, err);
+}
+
 bool api_token_make(struct api_call *c, const struct token_request *r, token_made_cb cb,
                     struct err *err)
 {
-    struct daemon *d = c->daemon;
-    char maker[TOKEN_MAKER_MAX];
-    char title[80];
-    if (r->ttl_ms < 0 || r->ttl_ms > (int64_t)TTL_DAYS_MAX * DAY_MS) {
-        err_set(err, ERR_INVALID, "the time to live must be between 0 and %d days", TTL_DAYS_MAX);
-        return false;
-    }
-    int64_t ttl = r->ttl_ms == 0 && r->kind == TOKEN_JOIN ? DAY_MS : r->ttl_ms;
-    int64_t now = daemon_now_ms(d);
-    int64_t state_ms = store_time_ms(d->store);
-    caller_title(&c->caller, title, sizeof(title));
-    snprintf(maker, sizeof(maker), "%.80s%s%s", d->name, *title ? ", " : "", title);
-    struct change_token_create change = {
-        .token = {.name = r->name,
-                  .kind = r->kind,
-                  .role = r->role,
-                  .stacks = r->stacks,
-                  .stacks_n = r->stacks_n,
-                  .domains = r->domains,
-                  .domains_n = r->domains_n,
-                  .witness = r->witness,
-                  .once = r->once,
-                  .created_by = maker,
-                  .expires_ms = token_expiry_ms(ttl ? now + ttl : 0, now, state_ms),
-                  .created_ms = state_ms > now ? state_ms : now}};
-    struct token_work *work = draw(c, &change.token, cb, &change.token.hash, &change.token.ca, err);
-    if (!work)
-        return false;
-    propose_change_for(d->member->propose, &c->caller, CHANGE_TOKEN_CREATE, &change, NULL,
-                       PROPOSE_TIMEOUT_MS, on_written, work);
-    bytes_set(&change.token.hash, NULL, 0);
-    bytes_set(&change.token.ca, NULL, 0);
-    return true;
+    cleanup_of(change_token_create) struct change_token_create change = {0};
+    const struct token rights = {.name = r->name,
+                                 .kind = r->kind,
+                                 .role = r->role,
+                                 .stacks = r->stacks,
+                                 .stacks_n = r->stacks_n,
+                                 .domains = r->domains,
+                                 .domains_n = r->domains_n,
+                                 .witness = r->witness,
+                                 .once = r->once};
+    record_copy(&token_type, &rights, &change.token);
+    const int64_t ttl_ms = r->ttl_ms == 0 && r->kind == TOKEN_JOIN ? DAY_MS : r->ttl_ms;
+    char *text = api_token_draft(c, ttl_ms, &change.token, err);
+    if (text)
+        propose_change_for(c->daemon->member->propose, &c->caller, CHANGE_TOKEN_CREATE, &change,
+                           NULL, PROPOSE_TIMEOUT_MS, on_written,
+                           work_new(c, &change.token, text, cb));
+    return text != NULL;
 }
 
 static void reply_with(struct api_call *c, const struct err *err, const struct token_reply *reply)
@@ -160,11 +167,13 @@ void api_token_list(struct api_call *c, const void *request)
     struct token_list_reply reply = {0};
     struct token *tokens;
     (void)request;
-    store_list(c->daemon->store, TABLE_TOKEN, BY_NONE, 0, &tokens, &reply.tokens_n);
-    reply.tokens = mem_alloc(reply.tokens_n, sizeof(*reply.tokens));
-    for (size_t i = 0; i < reply.tokens_n; i++)
-        describe(&tokens[i], daemon_now_ms(c->daemon), &reply.tokens[i]);
-    record_free_list(&token_type, tokens, reply.tokens_n);
+    size_t n;
+    store_list(c->daemon->store, TABLE_TOKEN, BY_NONE, 0, &tokens, &n);
+    reply.tokens = mem_alloc(n, sizeof(*reply.tokens));
+    for (size_t i = 0; i < n; i++)
+        if (!token_is_of_user(&tokens[i]))
+            describe(&tokens[i], daemon_now_ms(c->daemon), &reply.tokens[reply.tokens_n++]);
+    record_free_list(&token_type, tokens, n);
     api_reply(c, &reply);
     record_release(&token_list_reply_type, &reply);
 }
@@ -181,7 +190,8 @@ static bool find_token(struct api_call *c, const char *name, struct token *ret)
     store_list(c->daemon->store, TABLE_TOKEN, BY_NONE, 0, &tokens, &n);
     for (; at < n; at++) {
         snprintf(id, sizeof(id), "%lld", (long long)tokens[at].id);
-        if (*name && (str_equal(tokens[at].name, name) || strcmp(id, name) == 0))
+        if (*name && !token_is_of_user(&tokens[at]) &&
+            (str_equal(tokens[at].name, name) || strcmp(id, name) == 0))
             break;
     }
     bool found = at < n;
@@ -213,10 +223,11 @@ void api_token_rotate(struct api_call *c, const void *request)
     if (!find_token(c, str_or_empty(r->name), &token))
         return;
     struct change_token_rotate change = {.token_id = token.id};
-    struct token_work *work = draw(c, &token, reply_with, &change.hash, &change.ca, &err);
-    if (work)
+    char *text = draw_secret(c, token.kind, &change.hash, &change.ca, &err);
+    if (text)
         propose_change_for(c->daemon->member->propose, &c->caller, CHANGE_TOKEN_ROTATE, &change,
-                           NULL, PROPOSE_TIMEOUT_MS, on_written, work);
+                           NULL, PROPOSE_TIMEOUT_MS, on_written,
+                           work_new(c, &token, text, reply_with));
     else
         api_fail(c, &err);
     bytes_set(&change.hash, NULL, 0);

@@ -16,6 +16,7 @@
 #include "node/frontend/ui/login_links.h"
 #include "node/frontend/ui/usage_sampler.h"
 #include "store/level.h"
+#include "store/network/ui_site.h"
 
 static char *page_url(const struct daemon *d)
 {
@@ -26,6 +27,16 @@ static char *page_url(const struct daemon *d)
         named ? hostport_with_port(d->options.http_names[0], hostport_port(listen))
               : daemon_address_for(d, listen);
     return str_printf("%s://%s/", scheme, address);
+}
+
+char *api_page_public_url(struct daemon *d)
+{
+    char *url = ui_site_url(d->store);
+    if (url || !d->page->listen || d->page->loopback)
+        return url;
+    url = page_url(d);
+    url[strlen(url) - 1] = '\0';
+    return url;
 }
 
 static int check_link(struct daemon *d, const char *token, struct err *err)
@@ -57,7 +68,8 @@ void api_page_link(struct api_call *c, const void *request)
     cleanup_of(link_reply) struct link_reply reply = {.url = page_url(d),
                                                       .node = str_copy(d->name),
                                                       .loopback = d->page->loopback,
-                                                      .local = c->local};
+                                                      .local = c->local,
+                                                      .published = ui_site_url(d->store)};
     if (token) {
         char ticket[LINK_TICKET];
         if (!d->page->links)

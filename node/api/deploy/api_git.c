@@ -14,6 +14,7 @@
 #include "node/security/trust/git_credentials.h"
 #include "store/git/git_state.h"
 #include "store/level.h"
+#include "store/network/ui_site.h"
 
 enum {
     WEBHOOK_SECRET_BYTES = 24,
@@ -272,6 +273,8 @@ static void on_set(void *arg, const struct change_result *result)
         s->reply.public_key = s->new_key ? steal(&row.public_key) : NULL;
         s->reply.webhook_secret = s->new_secret ? steal(&stored.webhook_secret) : NULL;
         s->reply.webhook_path = row.has_webhook ? str_printf(GIT_HOOK_PATH "%s", row.name) : NULL;
+        cleanup_free char *url = row.has_webhook ? ui_site_url(s->call->daemon->store) : NULL;
+        s->reply.webhook_url = url ? str_printf("%s%s", url, s->reply.webhook_path) : NULL;
         api_reply(s->call, &s->reply);
     }
     setting_free(s);

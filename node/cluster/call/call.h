@@ -32,8 +32,9 @@ struct api_call {
     void (*http_reply)(struct api_call *c, const struct reply *reply);
     void (*http_end)(struct api_call *c); /* if set, it is called when the call ends */
     const char *http_source;              /* the address of the HTTP client */
-    int64_t from;                         /* the node that forwarded the call; 0: none */
-    int64_t id;                           /* the id from the request, which the reply repeats */
+    char *http_identity; /* owned: who single sign-on says the client is; NULL: nobody */
+    int64_t from;        /* the node that forwarded the call; 0: none */
+    int64_t id;          /* the id from the request, which the reply repeats */
     bool has_request_id;
     unsigned char request_id[16]; /* stays the same when the client retries the request */
     uint32_t number;              /* identifies the call in the logs (audit_log.h) */

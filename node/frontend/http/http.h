@@ -45,7 +45,9 @@ struct http_config {
     void (*on_request)(void *arg, struct http_request *request);
     void *arg;
     unsigned patience_ms; /* with a client that stalls; 0: a minute */
-    bool flat_errors;     /* http_refuse() writes {"message": …}, as Docker does */
+    /* Only a proxy of ours connects. No request is local, and X-Real-IP has its source. */
+    bool proxied;
+    bool flat_errors; /* http_refuse() writes {"message": …}, as Docker does */
 };
 
 /* What happens to a request that is watched. Only on_close is required. */

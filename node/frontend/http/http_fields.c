@@ -84,7 +84,7 @@ bool http_wants_upgrade(const struct http_request *r, const char *protocol)
 
 const char *http_source(const struct http_request *r)
 {
-    return r->source;
+    return r->proxied ? str_or_empty(http_header(r, "X-Real-IP")) : r->source;
 }
 
 bool http_is_local(const struct http_request *r)

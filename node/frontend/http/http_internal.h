@@ -80,6 +80,7 @@ struct http_request {
     struct http_connection *connection; /* NULL: the client is gone */
     char source[INET6_ADDRSTRLEN];
     bool local; /* the request came through a Unix socket */
+    bool proxied;
 
     llhttp_t parser;
     struct buf line; /* the incomplete line that llhttp has not seen yet */

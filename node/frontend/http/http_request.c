@@ -8,7 +8,8 @@ struct http_request *http_request_new(struct http_connection *c)
 {
     struct http_request *r = mem_alloc(1, sizeof(*r));
     r->connection = c;
-    r->local = c->http->path != NULL;
+    r->local = c->http->path != NULL && !c->http->config.proxied;
+    r->proxied = c->http->config.proxied;
     memcpy(r->source, c->source, sizeof(r->source));
     http_parse_init(r);
     c->request = r;

@@ -40,7 +40,7 @@ int csrf_check(const struct site *site, const struct http_request *r, struct err
 {
     cleanup_free char *host = http_host_of(str_or_empty(http_header(r, "Host")));
     struct in6_addr address;
-    if (may_be_browser(r) && !is_for_any_host(site, r) && !netip_parse(host, &address) &&
+    if (site && may_be_browser(r) && !is_for_any_host(site, r) && !netip_parse(host, &address) &&
         !server_name_has_name(site, host))
         return err_set(err, ERR_DENIED,
                        "this node does not accept the host name in the URL: use the node's IP "

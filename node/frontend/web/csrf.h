@@ -17,7 +17,7 @@ struct http_request;
 struct site;
 
 /* Return ERR_DENIED if the request @r breaks one of the rules above, and otherwise 0. @site has
- * this server's names. */
+ * this server's names, and is NULL behind the ingress, which has checked the host. */
 int csrf_check(const struct site *site, const struct http_request *r, struct err *err);
 
 #endif

@@ -28,6 +28,7 @@ static void send_asset(struct http_request *r, const struct asset *asset)
     /* xterm makes style elements, which is why the shell is a document of its own. */
     bool shell = str_equal(asset->path, "/shell");
     http_add_header(r, "Content-Security-Policy", shell ? POLICY " 'unsafe-inline'" : POLICY);
+    http_add_header(r, "Cross-Origin-Opener-Policy", "same-origin");
     http_add_header(r, "Referrer-Policy", "no-referrer");
     http_add_header(r, "Cache-Control", "no-cache");
     http_add_header(r, "ETag", asset->etag);
@@ -54,7 +55,16 @@ static void log_in(struct daemon *d, struct http_request *r)
     http_answer(r, 200, "application/json", &body);
 }
 
-bool web_ui_files(struct daemon *d, struct http_request *r)
+static void tell_identity(struct http_request *r, const char *identity)
+{
+    struct buf body = BUF_INIT;
+    buf_puts(&body, "{\"identity\": ");
+    buf_put_json(&body, str_or_empty(identity));
+    buf_puts(&body, "}\n");
+    http_answer(r, 200, "application/json", &body);
+}
+
+bool web_ui_files(struct daemon *d, struct http_request *r, const char *identity)
 {
     const char *path = http_path(r), *method = http_method(r);
     bool get = str_equal(method, "GET") || str_equal(method, "HEAD");
@@ -67,6 +77,8 @@ bool web_ui_files(struct daemon *d, struct http_request *r)
         refuse(r, ERR_NOTFOUND, ASSETS_MISSING);
     else if (str_equal(method, "POST") && str_equal(path, "/page/login"))
         log_in(d, r);
+    else if (str_equal(method, "POST") && str_equal(path, "/page/identity"))
+        tell_identity(r, identity);
     else
         return false;
     return true;

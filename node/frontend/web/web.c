@@ -17,6 +17,8 @@
 #include "node/frontend/web/git_webhook.h"
 #include "node/frontend/web/required_fields.h"
 #include "node/frontend/web/server_names_and_cert.h"
+#include "node/frontend/web/throttle.h"
+#include "node/network/ingress/routes.h"
 #include "node/security/auth/rights.h"
 #include "node/security/auth/unix_socket_peer_user.h"
 
@@ -34,6 +36,7 @@ struct web {
     bool asked_for; /* the address, by an option */
     struct http *http;
     struct site *site;
+    struct throttle *throttle; /* only behind the ingress, where there is no @site */
     struct api_call *calls;
 };
 
@@ -177,6 +180,14 @@ static int read_key(struct http_request *r, unsigned char id[REQUEST_ID], struct
     return 0;
 }
 
+/* The browser sends what single sign-on needs by itself, also for a link on another site. Only a
+ * POST is checked for its origin. */
+static const char *identity_of(const struct web *web, const struct http_request *r)
+{
+    return web->throttle && str_equal(http_method(r), "POST") ? http_header(r, ROUTES_UI_IDENTITY)
+                                                              : NULL;
+}
+
 /* @call is borrowed for the time of the function. */
 static void serve(struct web *web, struct http_request *r, const struct call *call)
 {
@@ -186,6 +197,7 @@ static void serve(struct web *web, struct http_request *r, const struct call *ca
     c->http_reply = answer;
     c->http_end = end;
     c->http_source = http_source(r);
+    c->http_identity = str_copy(identity_of(web, r));
     c->local = http_is_local(r) && !*str_or_empty(call->token);
     if (c->local)
         unix_user_describe(http_local_socket(r), web->daemon->name, c->caller.name,
@@ -328,7 +340,7 @@ static void route(struct web *web, struct http_request *r)
         say_ready(d, r);
     else if (strcmp(path, "/v1/openapi.json") == 0)
         web_openapi(r);
-    else if (strcmp(path, "/metrics") != 0)
+    else if (strcmp(path, "/metrics") != 0 || web->throttle)
         http_refuse(r, 404, ERR_NOTFOUND, "no such path: see /v1/openapi.json");
     else if (may_measure(web, r))
         web_metrics(d, r, is_in_doubt(web));
@@ -349,8 +361,47 @@ static void on_request(void *arg, struct http_request *r)
         oci_serve(web->daemon, r);
     else if (git_webhook_is_asked(r))
         git_webhook_serve(web->daemon, r);
-    else if (!web_ui_files(web->daemon, r))
+    else if (!web_ui_files(web->daemon, r, NULL))
         route(web, r);
+}
+
+/* --- behind the ingress -------------------------------------------------------------------- */
+
+static bool has_valid_token(struct daemon *d, const struct http_request *r)
+{
+    struct caller caller = {0};
+    struct err err;
+    const bool valid = d->store && caller_from_token(d->store, http_token(r), daemon_now_ms(d),
+                                                     &caller, &err) == 0;
+    caller_release(&caller);
+    return valid;
+}
+
+static bool is_published_upload(void *arg, const struct http_request *r)
+{
+    (void)arg;
+    return git_webhook_is_asked(r);
+}
+
+static void on_published_request(void *arg, struct http_request *r)
+{
+    struct web *web = arg;
+    struct err err;
+    http_add_header(r, "Cross-Origin-Resource-Policy", "same-origin");
+    if (!has_valid_token(web->daemon, r) &&
+        !throttle_admit(web->throttle, http_source(r), clock_boot_ms())) {
+        http_add_header(r, "Retry-After", "5");
+        http_refuse(r, 429, ERR_BUSY, "too many requests without a login: try again in a moment");
+    } else if (csrf_check(NULL, r, &err) < 0) {
+        web_refuse(r, &err);
+    } else if (git_webhook_is_asked(r)) {
+        git_webhook_serve(web->daemon, r);
+    } else if (str_equal(http_path(r), "/page/login")) {
+        /* With a link of its own, a tenant's page could log its visitors in as the tenant. */
+        http_refuse(r, 403, ERR_DENIED, "a link from 'wherry ui' works only at its own address");
+    } else if (!web_ui_files(web->daemon, r, identity_of(web, r))) {
+        route(web, r);
+    }
 }
 
 /* --- begin and end ------------------------------------------------------------------------- */
@@ -421,15 +472,42 @@ static void on_closed(uv_handle_t *handle)
 {
     struct web *web = handle->data;
     free(web->listen);
-    server_name_free(web->site);
+    if (web->site)
+        server_name_free(web->site);
+    free(web->throttle);
     free(web);
+}
+
+int web_publish(struct daemon *d, const char *path, struct web **ret_web, struct err *err)
+{
+    struct web *web = mem_alloc(1, sizeof(*web));
+    web->daemon = d;
+    web->listen = str_printf("unix:%s", path);
+    web->throttle = mem_alloc(1, sizeof(*web->throttle));
+    uv_timer_init(&d->loop, &web->timer);
+    web->timer.data = web;
+    const struct http_config config = {.loop = &d->loop,
+                                       .listen = web->listen,
+                                       .is_upload = is_published_upload,
+                                       .on_request = on_published_request,
+                                       .arg = web,
+                                       .proxied = true};
+    const int rv = http_start(&config, &web->http, err);
+    if (rv < 0)
+        web_free(web);
+    else
+        *ret_web = web;
+    return rv;
 }
 
 void web_free(struct web *web)
 {
     struct err err;
-    err_set(&err, ERR_UNAVAILABLE, "this node is shutting down");
-    web->daemon->page->listen = NULL;
+    err_set(&err, ERR_UNAVAILABLE,
+            web->daemon->stopping || web->site ? "this node is shutting down"
+                                               : "the web UI is no longer published");
+    if (web->site)
+        web->daemon->page->listen = NULL;
     while (web->calls) {
         struct api_call *c = web->calls;
         api_cut(c, &err);

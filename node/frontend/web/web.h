@@ -30,14 +30,19 @@ struct web;
 /* Listen as d->options.http says. A port that is taken is an error only where it was asked for. */
 int web_start(struct daemon *d, struct err *err);
 
+/* Serve the ingress at the Unix socket @path (published.h). That has neither the registry nor the
+ * metrics, and always needs a token. End *@ret_web with web_free(). */
+int web_publish(struct daemon *d, const char *path, struct web **ret_web, struct err *err);
+
 /* End it: who waits is told so. Its memory is gone some turns of the loop later. */
 void web_free(struct web *web);
 
 /* Answer with an error as JSON: its name, and what it says. */
 void web_refuse(struct http_request *r, const struct err *err);
 
-/* Answer @r if it asks for the web page or logs in to it (ui_files.c). False: it does not. */
-bool web_ui_files(struct daemon *d, struct http_request *r);
+/* Answer @r if it asks for the web page or logs in to it (ui_files.c). False: it does not. The page
+ * may learn the @identity that single sign-on has confirmed, which may be NULL. */
+bool web_ui_files(struct daemon *d, struct http_request *r, const char *identity);
 
 /* What is at /metrics (metrics.c), and at /v1/openapi.json (openapi.c). With @node_only, the
  * metrics say how this node is, and nothing of other nodes or of stacks. */

@@ -366,8 +366,8 @@ static void judge_tokens(const struct diagnose_cluster *c, struct health_reply *
         int64_t left = t->expires_ms - c->now_ms;
         cleanup_free char *name =
             *str_or_empty(t->name) ? str_copy(t->name) : str_printf("%" PRId64, t->id);
-        if (t->kind == TOKEN_CALL && t->expires_ms > 0 && left > 0 && left < 7 * day_ms &&
-            t->expires_ms - t->created_ms >= 14 * day_ms)
+        if (t->kind == TOKEN_CALL && !token_is_of_user(t) && t->expires_ms > 0 && left > 0 &&
+            left < 7 * day_ms && t->expires_ms - t->created_ms >= 14 * day_ms)
             diagnose_add(to, REASON_TOKEN_EXPIRING, FINDING_NOTE, "token", name,
                          "run 'wherry token create' to create a new one", "it expires on %s",
                          date(t->expires_ms, text));

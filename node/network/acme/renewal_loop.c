@@ -372,7 +372,7 @@ static void release(void *self)
 static const struct controller_ops ops = {
     .flags = CONTROLLER_YIELDS,
     .tables = TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_CONTENT) | TABLE_BIT(TABLE_ISSUER) |
-              TABLE_BIT(TABLE_CERTIFICATE),
+              TABLE_BIT(TABLE_CERTIFICATE) | TABLE_BIT(TABLE_CLUSTER),
     .gather_ms = GATHER_MS,
     .step = step,
     .on_change = on_change,

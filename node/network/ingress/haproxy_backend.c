@@ -6,6 +6,7 @@
 #include "node/network/ingress/haproxy_error_response.h"
 #include "node/network/ingress/haproxy_forward_auth.h"
 #include "node/network/ingress/haproxy_retry_relay.h"
+#include "store/network/ui_site.h"
 
 /* --- who may ask ----------------------------------------------------------------------------- */
 
@@ -111,6 +112,18 @@ static void put_limits(const struct route_rules *rules, size_t number, struct bu
             "    http-request return status 411 if !sized { req.body_len gt 0 }"
             " || { req.hdr(transfer-encoding) -m found }\n",
             rules->max_body_bytes);
+}
+
+/* The daemon reads only this header. It is set by the same configuration that does the check, so an
+ * outdated HAProxy cannot pass on a header that a client has chosen. */
+static void put_ui_identity(const struct forward_auth *auth, struct buf *out)
+{
+    buf_puts(out, "    http-request del-header " ROUTES_UI_IDENTITY "\n");
+    if (auth->headers_n > 0)
+        buf_printf(out,
+                   "    http-request set-header " ROUTES_UI_IDENTITY " %%[req.fhdr(%s)]"
+                   " if { req.fhdr_cnt(%s) eq 1 }\n",
+                   auth->headers[0], auth->headers[0]);
 }
 
 /* --- what happens to a request --------------------------------------------------------------- */
@@ -229,6 +242,8 @@ void haproxy_put_backend(const struct route *route, size_t number, bool jailed,
         if (route->users.len > 0 || *str_or_empty(route->spec->rules.auth))
             put_auth(route, number, out, &rules);
         haproxy_forward_auth_put_rules(route, jailed, &rules);
+        if (ui_site_is(route->shares->service))
+            put_ui_identity(&route->spec->rules.forward_auth, &rules);
         put_handling(route->spec, &rules);
     }
     buf_printf(out, "backend r%zu\n%s", number, str_or_empty(rules.data));
@@ -258,10 +273,12 @@ static void describe_server(const struct route_share *share, const struct route_
         [ROUTE_HTTPS] = " ssl verify none alpn h2,http/1.1 ws h1"
                         " sni req.fhdr(host),field(1,:),rtrim(.),lower",
     };
-    char mark[HAPROXY_MARK];
+    char mark[HAPROXY_MARK], port[sizeof(":-2147483648")] = "";
+    if (task->port != 0)
+        snprintf(port, sizeof(port), ":%d", (int)task->port);
     /* Servers that are added at run time have no defaults for idle connections. */
-    snprintf(server->line, sizeof(server->line), "%s:%d pool-max-conn -1 pool-purge-delay 5s%s%s",
-             task->address, (int)task->port, protocols[task->protocol],
+    snprintf(server->line, sizeof(server->line), "%s%s pool-max-conn -1 pool-purge-delay 5s%s%s",
+             task->address, port, protocols[task->protocol],
              task->proxy_protocol ? " send-proxy-v2" : "");
     cleanup_free char *identity = str_printf("%" PRId64 " %s", task->id, server->line);
     haproxy_mark(identity, strlen(identity), mark);

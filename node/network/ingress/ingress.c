@@ -45,6 +45,8 @@ struct ingress {
     struct haproxy_memory checked; /* the job of @update_checker owns it while it runs */
     pid_t stale_pid;               /* of the HAProxy that the last check found outdated; 0: none */
     bool replacement_due;
+    ingress_ui_cb on_ui;
+    void *ui_arg;
 };
 
 struct ingress_job {
@@ -55,6 +57,7 @@ struct ingress_job {
     size_t certificates_n;
     int64_t index;
     struct haproxy_usage usage;
+    unsigned uid; /* of HAProxy, if it serves the web UI */
     struct err err;
 };
 
@@ -176,6 +179,8 @@ static void work(void *arg)
         return;
     }
     haproxy_sync(rt, &job->memory, &job->routes, &job->ingress->challenges, &job->usage, &job->err);
+    if (job->routes.has_ui)
+        job->uid = haproxy_machine().uid;
     if (job->memory.pid && job->certificates)
         haproxy_sync_certificates(rt, job->certificates, job->certificates_n, &job->err);
 }
@@ -191,8 +196,20 @@ static void tell_network(const struct ingress *ingress)
         netsync_request(parts->netsync);
 }
 
+static void tell_ui(struct ingress *ingress, struct ingress_job *job)
+{
+    struct err err;
+    cleanup_free char *path = job->routes.has_ui && job->memory.pid
+                                  ? haproxy_path(ingress->daemon->runtime, "jail/" ROUTES_UI_SOCKET)
+                                  : NULL;
+    if (ingress->on_ui && ingress->on_ui(ingress->ui_arg, path, job->uid, &err) < 0 &&
+        job->err.code == 0)
+        job->err = err;
+}
+
 static void note_result(struct ingress *ingress, struct ingress_job *job)
 {
+    tell_ui(ingress, job);
     if (job->err.code != 0 && strcmp(job->err.msg, ingress->problem.msg) != 0)
         log_warn("ingress", "%s", job->err.msg);
     else if (job->err.code == 0 && ingress->problem.code != 0)
@@ -256,7 +273,8 @@ void ingress_on_change(struct ingress *ingress, uint64_t tables)
 {
     if (!ingress)
         return;
-    if (!ingress->in_use && (tables & TABLE_BIT(TABLE_SERVICE)) && is_wanted(ingress->daemon)) {
+    if (!ingress->in_use && (tables & (TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_CLUSTER))) &&
+        is_wanted(ingress->daemon)) {
         struct service *services;
         size_t n;
         store_routed(ingress->daemon->store, &services, &n);
@@ -266,6 +284,12 @@ void ingress_on_change(struct ingress *ingress, uint64_t tables)
     ingress->sites_due |= (tables & OF_SITES) != 0;
     if (ingress->in_use)
         sync_within(ingress, GATHER_MS);
+}
+
+void ingress_watch_ui(struct ingress *ingress, ingress_ui_cb cb, void *arg)
+{
+    ingress->on_ui = cb;
+    ingress->ui_arg = arg;
 }
 
 static void on_change(void *self, uint64_t tables)

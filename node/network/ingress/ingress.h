@@ -15,6 +15,7 @@
 
 struct daemon;
 struct drain_message;
+struct err;
 struct ingress;
 
 /* Start the ingress. Do not call this on a witness (a node that only votes). */
@@ -31,6 +32,14 @@ void ingress_on_change(struct ingress *ingress, uint64_t tables);
  * (node/task/agent/task_drain.h). */
 bool ingress_answer_drain(struct daemon *d, const struct drain_message *question,
                           struct drain_message *answer);
+
+/* Told after each update of HAProxy. While it serves the web UI, it expects that at the socket
+ * @path, as the user @uid. Otherwise @path is NULL. An error counts as the ingress's, which tries
+ * again. */
+typedef int (*ingress_ui_cb)(void *arg, const char *path, unsigned uid, struct err *err);
+
+/* Have @cb called from now on. */
+void ingress_watch_ui(struct ingress *ingress, ingress_ui_cb cb, void *arg);
 
 /* Return true while HAProxy runs on this node. */
 bool ingress_serves(const struct ingress *ingress);

@@ -17,6 +17,7 @@
 #include "runtime/net/netname.h"
 #include "store/network/forward_auth.h"
 #include "store/network/route.h"
+#include "store/network/ui_site.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/task/task_serving.h"
 
@@ -339,6 +340,18 @@ static void add_shares(struct routes *routes, struct daemon *d, const struct own
     candidates_release(&c);
 }
 
+/* Each node serves the web UI itself, so it needs no other node. */
+static void add_ui_share(struct routes *routes, const struct daemon *d, const struct service *ui)
+{
+    struct route_task *task = mem_copy(&(struct route_task){.node_id = d->id}, sizeof(*task));
+    snprintf(task->address, sizeof(task->address), "unix@%s/" ROUTES_UI_SOCKET,
+             routes->cluster.ingress.syslog ? "jail" : "");
+    routes->shares = mem_resize(routes->shares, routes->shares_n + 1, sizeof(*routes->shares));
+    routes->shares[routes->shares_n++] =
+        (struct route_share){.service = ui, .spec = ui->spec.routes, .tasks = task, .tasks_n = 1};
+    routes->has_ui = true;
+}
+
 static void find_lost(struct routes *routes, struct daemon *d)
 {
     struct node *nodes;
@@ -414,7 +427,10 @@ void routes_init(struct routes *routes, struct daemon *d)
     struct own_site site;
     own_site_init(&site, d->store, d->id);
     for (size_t i = 0; i < routes->services_n; i++)
-        add_shares(routes, d, &site, &routes->services[i]);
+        if (ui_site_is(&routes->services[i]))
+            add_ui_share(routes, d, &routes->services[i]);
+        else
+            add_shares(routes, d, &site, &routes->services[i]);
     own_site_release(&site);
     qsort(routes->shares, routes->shares_n, sizeof(*routes->shares), by_address);
     routes->items = mem_alloc(routes->shares_n, sizeof(*routes->items));

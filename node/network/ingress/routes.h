@@ -24,11 +24,16 @@ enum {
     ROUTES_WEIGHT_MAX = 256, /* the highest server weight that HAProxy accepts */
 };
 
+/* The socket in HAProxy's jail that leads to this node's web UI, and the header with which HAProxy
+ * tells it the result of single sign-on. */
+#define ROUTES_UI_SOCKET   "ui"
+#define ROUTES_UI_IDENTITY "Wherry-Identity"
+
 /* A healthy task that this node reaches. */
 struct route_task {
     int64_t id, slot, node_id; /* the slot is the replica's number */
     /* How it is reached, as the route of its own revision says. */
-    int64_t port;
+    int64_t port; /* 0: @address is a socket */
     enum route_protocol protocol;
     bool proxy_protocol;
     char address[INET6_ADDRSTRLEN]; /* IPv6 only for a task that uses the host's network */
@@ -77,6 +82,7 @@ struct routes {
     struct route *auth; /* the internal routes to auth services (forward_auth_routes.h) */
     size_t auth_n;
     struct cluster cluster;
+    bool has_ui;    /* one of @items leads to the web UI */
     bool has_allow; /* a route has the rule "allow" */
     /* With @has_allow, the IPv4 subnets of the networks that exist. The rest of the address pool
      * may belong to clients. */

@@ -8,6 +8,7 @@
 #include "store/git/git_state.h"
 #include "store/network/forward_auth.h"
 #include "store/network/route.h"
+#include "store/network/ui_site.h"
 #include "store/resource_owner.h"
 #include "store/store.h"
 
@@ -146,6 +147,14 @@ static int check_forward_auth(struct store *store, const struct caller *caller, 
         return 0;
     cleanup_free char *owner = str_printf("%.*s", (int)strcspn(auth->service, "."), auth->service);
     cleanup_free char *source = git_preview_source(store, stack);
+    cleanup_free char *of_ui = ui_site_auth_service(store);
+    /* The site would get its visitors' session cookies, which also open the web UI. */
+    if (of_ui && str_starts(of_ui, owner) && of_ui[strlen(owner)] == '.')
+        return err_set(
+            err, ERR_DENIED,
+            "forward-auth: %.100s handles logins to the web UI, so using it requires the "
+            "admin role",
+            auth->service);
     if (caller_holds(caller, owner))
         return 0;
     for (size_t i = 0; i < n; i++)
@@ -165,10 +174,10 @@ int address_rights_check_hosts(struct store *store, const struct caller *caller,
     struct service *services;
     size_t n;
     int rv = 0;
-    if (spec->routes_n == 0 || caller->token.stacks_n == 0)
+    if (spec->routes_n == 0)
         return 0;
     store_routed(store, &services, &n);
-    for (size_t i = 0; i < spec->routes_n && rv == 0; i++)
+    for (size_t i = 0; i < spec->routes_n && rv == 0 && caller_is_limited(caller); i++)
         rv = check_host(store, caller, stack, str_or_empty(spec->routes[i].host), services, n, err);
     for (size_t i = 0; i < spec->routes_n && rv == 0; i++)
         rv = check_forward_auth(store, caller, stack, &spec->routes[i], services, n, err);

@@ -22,6 +22,7 @@
 #include "store/secret/age_key.h"
 #include "store/spec/sidecars.h"
 #include "store/store.h"
+#include "store/user.h"
 
 #include <openssl/crypto.h>
 
@@ -56,7 +57,7 @@ void caller_title(const struct caller *caller, char *out, size_t size)
     if (caller->trusted)
         str_fill(out, size, "");
     else if (*name)
-        snprintf(out, size, "token %s", name);
+        snprintf(out, size, "%s %s", caller->token.is_user ? "user" : "token", name);
     else
         snprintf(out, size, "token %lld", (long long)caller->token.id);
 }
@@ -143,40 +144,92 @@ bool caller_token_is_over(struct store *store, const struct token *token, int64_
     return end_ms != 0 && end_ms <= time_ms;
 }
 
-int caller_from_token(struct store *store, const char *text, int64_t now_ms,
-                      struct caller *ret_caller, struct err *err)
+static int find_token(struct store *store, const char *text, struct token *ret, struct err *err)
 {
     enum token_kind kind;
     unsigned char ca_hash[DIGEST_BYTES];
     unsigned char secret_hash[DIGEST_BYTES];
     char hex[DIGEST_HEX + 1];
-    struct token token;
     int rv = token_parse(str_or_empty(text), &kind, ca_hash, secret_hash, err);
     if (rv < 0)
         return rv;
     hex_encode(secret_hash, sizeof(secret_hash), hex);
-    if (store_find(store, TABLE_TOKEN, hex, &token) < 0)
-        return err_set_reason(
-            err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
-            "this token is invalid or was revoked; ask an admin to create one with "
-            "'wherry token create'");
+    if (store_find(store, TABLE_TOKEN, hex, ret) == 0)
+        return 0;
+    return err_set_reason(err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
+                          "this token is invalid or was revoked; ask an admin to create one with "
+                          "'wherry token create'");
+}
+
+/* Replace a login or an invitation by its user, and note it in @caller. False: the user is gone. */
+static bool take_user(struct store *store, struct token *token, struct caller *caller)
+{
+    const int64_t user_id = token->user_id;
+    if (user_id == 0)
+        return true;
+    caller->login_id = token->id;
+    record_release(&token_type, token);
+    return store_get(store, TABLE_TOKEN, user_id, token) == 0;
+}
+
+int caller_from_token(struct store *store, const char *text, int64_t now_ms,
+                      struct caller *ret_caller, struct err *err)
+{
+    cleanup_of(token) struct token token = {0};
+    struct caller caller = {0};
+    if (find_token(store, text, &token, err) < 0)
+        return err->code;
     if (token.kind != TOKEN_CALL)
-        rv = err_set_reason(
+        return err_set_reason(
             err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
             "this is a join token, not an API token; ask an admin to create one with "
             "'wherry token create'");
-    else if (caller_token_is_over(store, &token, now_ms))
-        rv = err_set_reason(
+    if (token.is_invitation || token.is_user)
+        return err_set_reason(err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
+                              "this is an invitation, not a token: open its link in a browser");
+    if (caller_token_is_over(store, &token, now_ms) || !take_user(store, &token, &caller))
+        return err_set_reason(
             err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
             "this token has expired; ask an admin to create a new one with 'wherry token create'");
+    caller.secret = str_copy(text);
+    caller.token = token;
+    token = (struct token){0};
+    caller_title(&caller, caller.name, sizeof(caller.name));
+    find_previews(store, &caller);
+    *ret_caller = caller;
+    return 0;
+}
+
+int caller_from_invitation(struct store *store, const char *text, const char *identity,
+                           int64_t now_ms, struct caller *ret_caller, struct err *err)
+{
+    struct caller caller = {.is_logging_in = true};
+    struct token *token = &caller.token;
+    int rv = 0;
+    if (!*str_or_empty(text) && *str_or_empty(identity)) {
+        if (user_find_by_identity(store, identity, now_ms, token) < 0)
+            rv = err_set_reason(err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
+                                "no user has the identity %.120s; ask an admin to invite you with "
+                                "--identity",
+                                identity);
+    } else if (find_token(store, text, token, err) < 0 || !token->is_invitation ||
+               caller_token_is_over(store, token, now_ms) || !take_user(store, token, &caller)) {
+        rv = err_set_reason(err, ERR_DENIED, REASON_INVALID_TOKEN, NULL, USER_INVITATION_INVALID);
+    }
     if (rv < 0) {
-        record_release(&token_type, &token);
+        caller_release(&caller);
         return rv;
     }
-    *ret_caller = (struct caller){.secret = str_copy(text), .token = token};
-    caller_title(ret_caller, ret_caller->name, sizeof(ret_caller->name));
-    find_previews(store, ret_caller);
+    caller_title(&caller, caller.name, sizeof(caller.name));
+    *ret_caller = caller;
     return 0;
+}
+
+static bool has_login(struct store *store, const struct caller *caller, int64_t now_ms)
+{
+    cleanup_of(token) struct token login = {0};
+    return store_get(store, TABLE_TOKEN, caller->login_id, &login) == 0 &&
+           !caller_token_is_over(store, &login, now_ms);
 }
 
 bool caller_is_valid(struct store *store, const struct caller *caller, int64_t now_ms)
@@ -184,7 +237,8 @@ bool caller_is_valid(struct store *store, const struct caller *caller, int64_t n
     struct token token;
     if (caller->trusted)
         return true;
-    if (store_get(store, TABLE_TOKEN, caller->token.id, &token) < 0)
+    if ((caller->login_id != 0 && !has_login(store, caller, now_ms)) ||
+        store_get(store, TABLE_TOKEN, caller->token.id, &token) < 0)
         return false;
     bool same = record_equal(&token_type, &token, &caller->token);
     record_release(&token_type, &token);
@@ -209,8 +263,8 @@ bool verb_only_reads(const struct verb *verb)
     bool reads = verb->flags & (VERB_READ | VERB_VIEWER); /* viewers change nothing */
     for (size_t i = 0; i < ARRAY_SIZE(nouns); i++)
         reads |= str_equal(noun, nouns[i]);
-    /* Viewers may also draw a ticket and use a tunnel. */
-    return reads && !str_equal(verb->name, "page.link") && !str_equal(verb->name, "page.connect") &&
+    /* Viewers may also log in and out, and use a tunnel. */
+    return reads && (!str_starts(verb->name, "page.") || str_equal(verb->name, "page.rights")) &&
            !str_starts(verb->name, "port.");
 }
 

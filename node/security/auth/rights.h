@@ -41,7 +41,9 @@ struct verb {
 struct caller {
     bool trusted;       /* the machine's own; else: */
     char *secret;       /* the token as it was shown, to be shown again where the call is served */
-    struct token token; /* its row */
+    struct token token; /* its row; for a login or an invitation, that of its user */
+    int64_t login_id;   /* the row of that login or invitation; 0: it showed neither */
+    bool is_logging_in; /* it has only an invitation or an identity */
     char **previews;    /* of the stacks that the token is limited to, when the call came */
     size_t previews_n;
     /* The author of its changes (store/change_author.h). No name: the node's own routine work. */
@@ -58,7 +60,8 @@ void caller_release(struct caller *caller);
 /* A copy, which owns what it has. */
 void caller_copy(const struct caller *from, struct caller *to);
 
-/* How events and lists call it: "token ci", "token 12"; "" for the machine itself. Written to @out.
+/* How events and lists call it: "token ci", "token 12", "user ann"; "" for the machine itself.
+ * Written to @out.
  */
 void caller_title(const struct caller *caller, char *out, size_t size);
 
@@ -82,6 +85,11 @@ const char *rights_grant_advice(struct store *store, const char *stack);
  * here, or not good for calls. */
 int caller_from_token(struct store *store, const char *text, int64_t now_ms,
                       struct caller *ret_caller, struct err *err);
+
+/* As caller_from_token(), for page.login only. @text must be an invitation, or else be empty with
+ * the @identity of a user, which our own ingress has confirmed. @identity may be NULL. */
+int caller_from_invitation(struct store *store, const char *text, const char *identity,
+                           int64_t now_ms, struct caller *ret_caller, struct err *err);
 
 /* True when the row that @caller was made from is still as it was and not over, and no other stack
  * has taken the name of one of its previews. */

@@ -47,6 +47,8 @@ SCOPE(api_offsite_request, GUARD_HANDLER);
 SCOPE(api_offsite_progress, GUARD_HANDLER);
 SCOPE(api_offsite_snapshots, GUARD_HANDLER);
 SCOPE(api_event_list, GUARD_HANDLER);
+SCOPE(api_page_login, GUARD_PUBLIC);
+SCOPE(api_page_logout, GUARD_PUBLIC);
 SCOPE(api_page_link, GUARD_HANDLER);
 SCOPE(api_page_rights, GUARD_HANDLER);
 SCOPE(api_usage_list, GUARD_HANDLER);

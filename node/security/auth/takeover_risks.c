@@ -10,6 +10,7 @@
 #include "runtime/image/image.h"
 #include "store/network/forward_auth.h"
 #include "store/network/route.h"
+#include "store/network/ui_site.h"
 #include "store/resource_owner.h"
 #include "store/spec/pre_start.h"
 #include "store/storage/volume_users.h"
@@ -18,10 +19,18 @@
 /* True if @spec, a revision of @service, shares the thing that @arg describes. */
 typedef bool (*shares_cb)(const struct service *service, const struct spec *spec, const void *arg);
 
-static bool is_guarded(struct store *store, const struct spec *spec)
+/* Whoever controls that can log in as any user. Its whole stack counts, because of its database. */
+static bool signs_in_to_ui(struct store *store, const char *stack)
 {
-    return !labels_say_shared(spec->labels, spec->labels_n) &&
-           host_access_check(store, spec, "", NULL) < 0;
+    cleanup_free char *service = ui_site_auth_service(store);
+    return service && str_starts(service, stack) && service[strlen(stack)] == '.';
+}
+
+static bool is_guarded(struct store *store, const char *stack, const struct spec *spec)
+{
+    return (!labels_say_shared(spec->labels, spec->labels_n) &&
+            host_access_check(store, spec, "", NULL) < 0) ||
+           signs_in_to_ui(store, stack);
 }
 
 /* A failed rollout brings the stable revision back without asking anybody. */
@@ -44,10 +53,12 @@ static bool guards(struct store *store, const struct service *service, shares_cb
 {
     struct revision *revisions;
     size_t n;
-    bool found = shares(service, &service->spec, arg) && is_guarded(store, &service->spec);
+    bool found =
+        shares(service, &service->spec, arg) && is_guarded(store, service->stack, &service->spec);
     store_list(store, TABLE_REVISION, BY_SERVICE_ID, service->id, &revisions, &n);
     for (size_t i = 0; i < n && !found; i++)
-        found = shares(service, &revisions[i].spec, arg) && is_guarded(store, &revisions[i].spec) &&
+        found = shares(service, &revisions[i].spec, arg) &&
+                is_guarded(store, service->stack, &revisions[i].spec) &&
                 may_still_run(store, service, revisions[i].revision);
     record_free_list(&revision_type, revisions, n);
     return found;
@@ -152,9 +163,13 @@ static int check_sign_in(struct store *store, const char *stack, const char *ser
     struct service *sites;
     size_t n;
     int rv = 0;
+    if (signs_in_to_ui(store, stack))
+        return err_set(err, ERR_DENIED,
+                       "stack %.63s handles logins to the web UI: this requires the admin role",
+                       stack);
     store_routed(store, &sites, &n);
     for (size_t i = 0; i < n && rv == 0; i++)
-        if (signs_in_at(&sites[i], title) && is_guarded(store, &sites[i].spec))
+        if (signs_in_at(&sites[i], title) && is_guarded(store, sites[i].stack, &sites[i].spec))
             rv = err_set(err, ERR_DENIED,
                          "service %.63s handles logins (forward-auth) for a service that has "
                          "access to the host: this requires the admin role",
@@ -394,7 +409,7 @@ void shared_access_warn(struct store *store, const struct deploy_request *reques
 {
     for (size_t i = 0; i < request->services_n; i++) {
         const struct spec *spec = &request->services[i].spec;
-        const size_t n = is_guarded(store, spec) ? spec->mounts_n : 0;
+        const size_t n = is_guarded(store, str_or_empty(request->name), spec) ? spec->mounts_n : 0;
         for (size_t k = 0; k < n; k++) {
             const char *source = str_or_empty(spec->mounts[k].source);
             if (spec->mounts[k].kind != MOUNT_VOLUME || !*source)

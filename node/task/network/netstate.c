@@ -24,6 +24,7 @@
 #include "store/network/network_gateway.h"
 #include "store/network/service_names.h"
 #include "store/network/task_network.h"
+#include "store/network/ui_site.h"
 #include "store/offsite/offsite_restores.h"
 #include "store/spec/runs_beside.h"
 #include "store/task/task_serving.h"
@@ -920,6 +921,8 @@ static void add_services(struct netstate *net, struct store *store, const struct
 {
     struct gathering g = {.net = net, .serving = serving, .tasks = tasks, .tasks_n = tasks_n};
     store_each(store, TABLE_SERVICE, gather_service, &g);
+    cleanup_free char *ui = g.dropped_n > 0 ? ui_site_url(store) : NULL;
+    g.has_sites |= ui != NULL;
     add_dropped(&g);
     net->state.publishes = net->publishes;
     net->state.services = net->services;

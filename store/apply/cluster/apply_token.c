@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tokens: made, given another secret, taken back. */
-#include "store/apply/quota/apply_quota.h"
+#include "store/apply/cluster/apply_token.h"
 
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/reason.h"
+#include "store/apply/quota/apply_quota.h"
 #include "store/network/service_names.h"
 
 static int check_hash(const struct bytes *hash, struct err *err)
@@ -90,6 +91,9 @@ static int make_room(struct apply *apply, const char *name, struct err *err)
     for (size_t i = 0; i < n && rv == 0; i++) {
         if (tokens[i].expires_ms != 0 && tokens[i].expires_ms <= apply->now_ms)
             apply_delete(apply, TABLE_TOKEN, tokens[i].id);
+        else if (*name && str_equal(tokens[i].name, name) && tokens[i].is_user)
+            rv = err_set_reason(err, ERR_EXISTS, REASON_TOKEN_EXISTS, name,
+                                "%s is the name of a user; choose another name", name);
         else if (*name && str_equal(tokens[i].name, name))
             rv = err_set_reason(err, ERR_EXISTS, REASON_TOKEN_EXISTS, name,
                                 "token %s already exists; choose another name, or run 'wherry "
@@ -142,17 +146,23 @@ static void note(struct apply *apply, const struct token *token, int64_t id, con
     free(object);
 }
 
-int apply_token_create(struct apply *apply, const struct change_token_create *change,
-                       struct err *err)
+int apply_token_insert(struct apply *apply, const struct token *token, struct err *err)
 {
-    const struct token *token = &change->token;
     if (check_hash(&token->hash, err) < 0 || check_token(token, err) < 0 ||
         check_unused(apply, &token->hash, err) < 0 ||
         make_room(apply, str_or_empty(token->name), err) < 0 ||
         quota_follow_token(apply, token, err) < 0)
         return err->code;
     put_new(apply, token);
-    note(apply, token, apply->made, "made");
+    return 0;
+}
+
+int apply_token_create(struct apply *apply, const struct change_token_create *change,
+                       struct err *err)
+{
+    if (apply_token_insert(apply, &change->token, err) < 0)
+        return err->code;
+    note(apply, &change->token, apply->made, "made");
     return 0;
 }
 
@@ -190,7 +200,13 @@ int apply_token_delete(struct apply *apply, const struct change_token_delete *ch
     cleanup_of(token) struct token token = {0};
     if (apply_get(apply, TABLE_TOKEN, change->token_id, &token, err) < 0)
         return err->code;
+    if (token.is_user &&
+        apply_user_logout(apply, &(struct change_user_logout){.user_id = token.id}, err) < 0)
+        return err->code;
     apply_delete(apply, TABLE_TOKEN, change->token_id);
-    note(apply, &token, token.id, "revoked");
+    if (token.is_user)
+        apply_event(apply, "user", token.name, "removed");
+    else
+        note(apply, &token, token.id, "revoked");
     return 0;
 }

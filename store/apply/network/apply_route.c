@@ -2,7 +2,9 @@
 /* Routes in the state: who owns a host name, weights, paused sites, the settings of the ingress. */
 #include "store/apply/apply.h"
 #include "store/apply/network/route_weights.h"
+#include "store/network/forward_auth.h"
 #include "store/network/route.h"
+#include "store/network/ui_site.h"
 
 #include "base/base.h"
 #include "base/reason.h"
@@ -15,7 +17,7 @@ enum {
 
 void store_routed(struct store *store, struct service **ret, size_t *ret_n)
 {
-    struct service *services;
+    struct service *services, ui;
     size_t n, kept = 0;
     rows_mentioning(store, TABLE_SERVICE, MENTION_HOST, MENTION_ANY_HOST, &services, &n);
     for (size_t i = 0; i < n; i++) {
@@ -23,6 +25,10 @@ void store_routed(struct store *store, struct service **ret, size_t *ret_n)
             record_release(&service_type, &services[i]);
         else
             services[kept++] = services[i];
+    }
+    if (ui_site_read(store, &ui)) {
+        services = mem_resize(services, kept + 1, sizeof(*services));
+        services[kept++] = ui;
     }
     *ret = services;
     *ret_n = kept;
@@ -79,11 +85,16 @@ int service_check_routes(struct apply *apply, const struct service *service, str
 {
     /* Each search reads the service's own row again: with many routes, one for all is cheaper. */
     bool at_once = service->spec.routes_n > SEARCHES_MAX;
+    cleanup_of(service) struct service ui = {0};
+    const bool has_ui = service->spec.routes_n > 0 && ui_site_read(apply->store, &ui);
     struct service *others = NULL;
     size_t n = 0;
     int rv = 0;
     for (size_t r = 0; r < service->spec.routes_n && rv == 0; r++) {
         const struct route_spec *route = &service->spec.routes[r];
+        if (has_ui && str_equal(route->host, ui.spec.routes->host))
+            rv = err_set_reason(err, ERR_EXISTS, REASON_SITE_EXISTS, route->host,
+                                "%s is the address of the web UI; use another name", route->host);
         if (r == 0 || !at_once) {
             record_free_list(&service_type, others, n);
             rows_mentioning(apply->store, TABLE_SERVICE, MENTION_HOST,
@@ -143,6 +154,52 @@ int apply_ingress_set(struct apply *apply, const struct change_ingress_set *chan
         cluster.ingress.syslog = given->syslog;
     apply_put(apply, TABLE_CLUSTER, &cluster);
     apply_event(apply, "cluster", cluster.uuid, "ingress settings changed");
+    return 0;
+}
+
+static int check_ui(struct apply *apply, const struct route_spec *site, struct err *err)
+{
+    const struct forward_auth *auth = &site->rules.forward_auth;
+    cleanup_free char *port_owner = store_web_port_owner(apply->store);
+    struct service *others;
+    size_t n;
+    int rv = route_validate(site, err);
+    if (rv < 0)
+        return rv;
+    if (*site->host == '*')
+        return err_set(err, ERR_INVALID, "the web UI needs one host name, not a wildcard");
+    if (forward_auth_is_on(site) && (!strchr(auth->service, '.') || auth->headers_n != 1))
+        return err_set(err, ERR_INVALID, "invalid auth service '%.100s': expected STACK.SERVICE",
+                       auth->service);
+    if (port_owner)
+        return err_set(err, ERR_EXISTS,
+                       "the ingress needs ports 80 and 443, but %s publishes one of them",
+                       port_owner);
+    rows_mentioning(apply->store, TABLE_SERVICE, MENTION_HOST, site->host, &others, &n);
+    const struct service ui = {.stack_id = -1};
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; k < others[i].spec.routes_n && rv == 0; k++)
+            rv = check_pair(&ui, site, &others[i], &others[i].spec.routes[k], err);
+    record_free_list(&service_type, others, n);
+    return rv;
+}
+
+int apply_ui_set(struct apply *apply, const struct change_ui_set *change, struct err *err)
+{
+    const struct route_spec *site = &change->site;
+    const bool publishes = *str_or_empty(site->host);
+    cleanup_of(cluster) struct cluster old = {0};
+    if (apply_get(apply, TABLE_CLUSTER, 1, &old, err) < 0 ||
+        (publishes && check_ui(apply, site, err) < 0))
+        return err->code;
+    struct cluster cluster = old; /* borrowed */
+    cluster.ui = publishes ? *site : (struct route_spec){0};
+    apply_put(apply, TABLE_CLUSTER, &cluster);
+    if (publishes)
+        apply_event(apply, "cluster", cluster.uuid, "web UI published at %s, %s single sign-on",
+                    site->host, forward_auth_is_on(site) ? "with" : "without");
+    else
+        apply_event(apply, "cluster", cluster.uuid, "web UI unpublished");
     return 0;
 }
 

@@ -181,8 +181,9 @@ static int64_t drop_tokens(struct apply *apply, const struct bytes *ca_hash)
     int64_t dropped = 0;
     store_list(apply->store, TABLE_TOKEN, BY_NONE, 0, &tokens, &n);
     for (size_t i = 0; i < n; i++) {
-        if (tokens[i].ca.len == ca_hash->len &&
-            memcmp(tokens[i].ca.data, ca_hash->data, ca_hash->len) == 0)
+        if (tokens[i].is_user || /* nobody has its secret */
+            (tokens[i].ca.len == ca_hash->len &&
+             memcmp(tokens[i].ca.data, ca_hash->data, ca_hash->len) == 0))
             continue;
         apply_delete(apply, TABLE_TOKEN, tokens[i].id);
         dropped++;

@@ -239,7 +239,7 @@ a port that another program has  | a# wherry deploy -f taken.yaml taken      | 5
 a plan with too many networks    | a# wherry plan -f networks.yaml many      | 2 | service many.web: too many networks*33 addresses*limit 32
 a deploy with too many networks  | a# wherry deploy -f networks.yaml many    | 2 | service many.web: too many networks*33 addresses*limit 32
 a limited token without name:    | laptop$ wherry -H $PREFIX.1 --token $shop deploy -f app.yaml | 6 | named after its directory*stack 'files'; it is limited to shop
-the web UI with a limited token  | laptop$ wherry -H $PREFIX.1 --token $shop ui | 0 | Ask an admin to start the daemon with --http
+the web UI with a limited token  | laptop$ wherry -H $PREFIX.1 --token $shop ui | 0 | Ask an admin to run 'wherry ui publish'
 a restore with swapped arguments | a# wherry volume restore app.yaml folder  | 2 | did you mean 'wherry volume import folder app.yaml'?
 a restore of a directory         | a# wherry volume restore new folder       | 2 | folder is a directory, not a tar archive
 a backup over a file             | a# wherry backup app.yaml                 | 4 | app.yaml already exists: choose another name, or use --force to overwrite it

@@ -5,13 +5,10 @@
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/e2e/lib/ingress/lib.sh
 . "$top/tests/e2e/lib/ingress/lib.sh"
+# shellcheck source=tests/e2e/lib/ingress/sso.sh
+. "$top/tests/e2e/lib/ingress/sso.sh"
 begin sso 2
 load busybox 1 2
-libraries=$(for folder in /usr /lib /lib64; do [ ! -e $folder ] || echo -n "$folder:$folder:ro, "; done)
-python="image: demo/busybox:1
-    init: true
-    command: /usr/bin/python3 -S /app.py
-    volumes: [$libraries \"$top/tests/e2e/lib/ingress/sso.py:/app.py:ro\"]"
 check="service: auth.check, port: 80, path: /check, headers: [Remote-User, X-Team, Authorization]"
 
 shop() {
@@ -28,7 +25,6 @@ services:
         - {host: paths.test, path: /admin, strip: true, port: 80, forward-auth: {$check}}
         - {host: open.test, port: 80}
         - {host: real.test, port: 80, forward-auth: {service: sso.proxy, provider: oauth2-proxy}}
-        - {host: login.test, port: 80}
 YAML
 )"
 }
@@ -162,31 +158,6 @@ test_case "a HAProxy without Lua closes the site" without_lua
 
 # --- oauth2-proxy ---------------------------------------------------------------------------------
 
-find_oauth2_proxy() {
-    local own=$top/build/oauth2-proxy
-    type -p oauth2-proxy || type -p "$own/bin/oauth2-proxy" ||
-        { command -v micromamba >/dev/null && micromamba create -q -y -p "$own" -c conda-forge oauth2-proxy >&2 && echo "$own/bin/oauth2-proxy"; }
-}
-
-sso() {
-    w 1 deploy -f "$(compose sso <<YAML
-services:
-  provider:
-    $python
-    x-wherry: {probe: {tcp: {port: 80}}}
-  proxy:
-    image: demo/busybox:1
-    volumes: [$libraries "$program:/oauth2-proxy:ro"]
-    command: >-
-      /oauth2-proxy --http-address=0.0.0.0:4180 --reverse-proxy --upstream=static://202 --set-xauthrequest
-      --skip-provider-button --email-domain=* --cookie-secret=0123456789abcdef0123456789abcdef
-      --provider=keycloak --client-id=id --client-secret=secret --login-url=https://login.test/authorize
-      --redeem-url=http://provider/token --profile-url=http://provider/user --validate-url=http://provider/user
-    x-wherry: {probe: {http: {port: 4180, path: /ping}}}
-YAML
-)"
-}
-
 signs_in() {
     local jar=(-b "$LAB_RUN/jar" -c "$LAB_RUN/jar")
     answers "^the site: GET /orders\?page=2$" 1 'https://real.test/orders?page=2' -L "${jar[@]}" &&
@@ -196,7 +167,7 @@ signs_in() {
 }
 
 if program=$(find_oauth2_proxy); then
-    test_case "oauth2-proxy is deployed" sso
+    test_case "oauth2-proxy is deployed" deploy_oauth2_proxy "$program"
     test_case "it sends a visitor to the provider" soon answers "^location: https://login.test/authorize" 1 https://real.test/ "${forged[@]}"
     test_case "the visitor signs in, returns to the page, and signs out" signs_in
     test_case "all is well" soon w 1 status

@@ -38,6 +38,7 @@ const struct tenant_request tenant_requests[] = {
     {"node.list", GETS_ITS_OWN, "{}"},
     {"node.inspect", GETS_ITS_OWN, NAMED("node")},
     {"page.link", GETS_ITS_OWN, "{}"},
+    {"page.logout", GETS_NO_CHANGE, "{}"},
     {"page.rights", GETS_ITS_OWN, "{}"},
     LIST("event.list"),
     {"event.list", GETS_ITS_OWN, NAMED("node")},

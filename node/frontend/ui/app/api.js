@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Calls to the node that served the page, and the token they carry.
 //
-// The token stays in sessionStorage. A cookie would also go to the applications on the host's other ports.
+// The token stays in sessionStorage, and an invited user's login also in localStorage. Both belong to this origin alone.
+// A cookie would also go to the applications on the host's other ports, and a sibling site could make a browser send it.
 
 const tabs = new BroadcastChannel("wherry");
 
@@ -31,16 +32,19 @@ export async function post(path, request, { token = sessionStorage.token, key, t
     response = await fetch(path, {
       method: "POST",
       headers: {
-        Authorization: `Bearer ${token}`,
+        ...(token && { Authorization: `Bearer ${token}` }),
         "Content-Type": "application/json",
         ...(key && { "Idempotency-Key": key }),
       },
       body: stringify(request),
       signal: AbortSignal.timeout(timeout),
       keepalive,
+      redirect: "manual",
     });
     reply = parse(await response.text());
   } catch {
+    if (response?.type === "opaqueredirect" || response?.status === 401)
+      throw Object.assign(new Error("Your single sign-on has ended. Reload the page"), { code: "SIGNED_OUT" });
     throw Object.assign(new Error("No response from the node"), { code: "LOST" });
   }
   if (!response.ok)
@@ -57,13 +61,22 @@ export const call = (verb, request = {}, options = {}) =>
 
 /** The tab's token. A new tab gets it from one that is logged in. */
 export async function findToken() {
+  if (localStorage.login) sessionStorage.token ??= localStorage.login;
   if (!sessionStorage.token) tabs.postMessage({ wanted: true });
   for (let i = 0; i < 10 && !sessionStorage.token; i++) await sleep(20);
   return sessionStorage.token;
 }
 
+/** Drop the tab's token, which the cluster no longer accepts. */
+export function dropToken() {
+  if (localStorage.login === sessionStorage.token) localStorage.removeItem("login");
+  sessionStorage.removeItem("token");
+}
+
 function forget() {
+  dropToken();
   sessionStorage.clear();
+  sessionStorage.loggedOut = true; // or single sign-on would log it in again at once
   location.reload();
 }
 

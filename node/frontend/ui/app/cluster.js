@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // What every screen knows of the cluster. One long poll waits for its state to change; then everything shown is read again.
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { call, sleep, visible } from "./api.js";
+import { call, dropToken, sleep, visible } from "./api.js";
 
 const WAIT_MS = 5000;
 const PATIENCE_MS = 12000;
 const REFRESH_MS = 20000; // health also changes without the state: disks fill, certificates age
+const LOGIN_OVER = "Your login was revoked or has expired.";
 
 export const cluster = {
   session: null, // null: not logged in
@@ -71,6 +72,14 @@ async function waitForChange() {
   }
 }
 
+/** Go to the login screen, which says why. */
+export function refused(error) {
+  const isLogin = cluster.session?.is_login || (localStorage.login && localStorage.login === sessionStorage.token);
+  const isOver = error.reason === "invalid_token";
+  if (isOver) dropToken();
+  update({ session: null, dialog: null, refusal: isOver && isLogin ? LOGIN_OVER : error.message });
+}
+
 async function follow() {
   for (let failures = 0; ;) {
     try {
@@ -82,10 +91,8 @@ async function follow() {
       findNewer();
       await sleep(Math.min(3000, 400 + 4 * (Date.now() - began))); // a busy node is asked less often
     } catch (error) {
-      if (error.code === "ERR_DENIED") {
-        sessionStorage.removeItem("token");
-        return update({ session: null, dialog: null, refusal: error.message });
-      }
+      if (error.code === "SIGNED_OUT") return location.reload();
+      if (error.code === "ERR_DENIED") return refused(error);
       if (failures) update({ lost: error });
       await sleep(Math.min(5000, 250 * 2 ** failures++));
     }

@@ -2,8 +2,8 @@
 // The page: login, navigation, and the screen that the address names ("#/SCREEN/NAME/TAB").
 import { render } from "preact";
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { findToken, logOut, post } from "./api.js";
-import { cluster, logIn, may, update, useCall, useLoad } from "./cluster.js";
+import { cluster, may, update, useCall, useLoad } from "./cluster.js";
+import { Brand, Login, leave, linkInAddress, startLogin } from "./login.jsx";
 import { Deploy } from "./screens/deploy.jsx";
 import { Events } from "./screens/events.jsx";
 import { Graphs } from "./screens/graphs.jsx";
@@ -58,51 +58,6 @@ const SCREENS = [
   ["Deploy", Deploy, "compose.start"],
 ].map(([title, View, verb, alias = null]) => ({ id: title.toLowerCase(), title, View, verb, alias }));
 
-const Brand = () => (
-  <span class="brand">
-    <img src="page/icon.svg" alt="" width="28" height="28" />
-    Wherry
-  </span>
-);
-const refused = (error) => update({ refusal: error.message });
-
-function Login() {
-  const [busy, setBusy] = useState(false);
-  async function submit(event) {
-    event.preventDefault();
-    setBusy(true);
-    await logIn(event.target.token.value.trim()).catch(refused);
-    setBusy(false);
-  }
-  return (
-    <main class="login">
-      <form class="card" onSubmit={submit}>
-        <h1>
-          <Brand />
-        </h1>
-        <label>
-          Token
-          <input
-            name="token"
-            type="password"
-            autocomplete="current-password"
-            defaultValue={sessionStorage.token}
-            required
-            autofocus
-          />
-        </label>
-        <Problem error={cluster.refusal && { message: cluster.refusal }} />
-        <button class="primary" disabled={busy}>
-          Log in
-        </button>
-        <small>
-          Run <code>wherry ui</code> to get a login link, or <code>wherry token create</code> to create a token.
-        </small>
-      </form>
-    </main>
-  );
-}
-
 const Top = ({ health }) => (
   <a class="top" href="#/">
     <Brand />
@@ -136,7 +91,7 @@ function Sidebar({ current, health }) {
         <small>
           {session.node} · {status.version} · <a href="page/licenses.txt">Licenses</a>
         </small>
-        <button onClick={logOut}>Log out</button>
+        <button onClick={leave}>Log out</button>
       </div>
     </header>
   );
@@ -152,8 +107,9 @@ function Connection() {
         </p>
       )
     );
-  // Plain HTTP is for the loopback only, where no other node can be reached.
-  const others = location.protocol === "https:" ? nodes.filter((n) => n.name !== session.node).slice(0, 5) : [];
+  // Plain HTTP is for the loopback only, where no other node can be reached. A published name leads to all of them.
+  const hasOthers = location.protocol === "https:" && location.port;
+  const others = hasOthers ? nodes.filter((n) => n.name !== session.node).slice(0, 5) : [];
   return (
     <p class="notice warn connection">
       <b role="alert">{lost.code === "LOST" ? `Cannot connect to ${session.node}` : lost.message}.</b> Last updated{" "}
@@ -217,22 +173,11 @@ function App() {
   return cluster.session ? <Frame /> : <Login />;
 }
 
-const ticketInAddress = () => location.hash.match(/^#\/login\/(\w+)/)?.[1];
-
-async function start() {
-  const ticket = ticketInAddress();
-  if (ticket) history.replaceState(null, "", "#/");
-  const token = ticket ? (await post("page/login", {}, { token: ticket })).token : await findToken();
-  if (token) await logIn(token);
-}
-
-addEventListener("hashchange", () => (ticketInAddress() ? location.reload() : update({ dialog: null })));
+addEventListener("hashchange", () => (linkInAddress() ? location.reload() : update({ dialog: null })));
 addEventListener("keydown", (event) => {
   const filter = document.querySelector("[type=search]");
   if (event.key !== "/" || !filter || event.target.matches("input, textarea")) return;
   event.preventDefault();
   filter.focus();
 });
-start()
-  .catch(refused)
-  .then(() => render(<App />, document.getElementById("app")));
+startLogin().then(() => render(<App />, document.getElementById("app")));

@@ -37,7 +37,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         url = urllib.parse.urlsplit(self.path)
         query = dict(urllib.parse.parse_qsl(url.query))
         request = f"{self.command} {self.path}\n{self.headers}body of {len(body)}\n"
-        if url.path == "/check":
+        if url.path in ("/check", "/api/authz/forward-auth"):
             self.check(request)
         elif url.path == "/authorize":
             back = urllib.parse.urlencode({"code": "code", "state": query["state"]})

@@ -79,12 +79,25 @@ function CanaryButtons({ route, routes }) {
   );
 }
 
+const isWebUi = (route) => route.service === "_wherry.ui";
+
 function stateOf({ paused, tasks, redirect, problem, weight }) {
   if (paused) return "paused";
   if (!redirect && !weight) return "standby";
   if (!redirect && !tasks) return "down";
   return problem ? "warning" : "serving";
 }
+
+const Target = ({ route: r }) => (
+  <>
+    <Name of={r.service} />
+    <small>
+      {r.redirect
+        ? `redirects to ${r.redirect}`
+        : `port ${r.port}, ${count(r.tasks, "task")}${r.weight < 100 ? `, ${r.weight}%` : ""}`}
+    </small>
+  </>
+);
 
 const Routes = () => (
   <Card>
@@ -115,16 +128,7 @@ const Routes = () => (
             ],
             [
               "Service",
-              (r) => (
-                <>
-                  <Name of={r.service} />
-                  <small>
-                    {r.redirect
-                      ? `redirects to ${r.redirect}`
-                      : `port ${r.port}, ${count(r.tasks, "task")}${r.weight < 100 ? `, ${r.weight}%` : ""}`}
-                  </small>
-                </>
-              ),
+              (r) => (isWebUi(r) ? "This web UI" : <Target route={r} />),
             ],
             ["State", (r) => <State is={stateOf(r)} />],
             [
