@@ -52,7 +52,7 @@ static int get_link(struct cli *cli, const struct ui_options *o, struct link_rep
         return 0;
     record_release(&link_reply_type, ret);
     random_bytes(&drawn, sizeof(drawn));
-    snprintf(name, sizeof(name), "ui-%08" PRIx32, drawn);
+    snprintf(name, sizeof(name), LOGIN_TOKEN_PREFIX "%08" PRIx32, drawn);
     if (cli_call(cli, "token.create", &request, &made, err) < 0)
         return err->code;
     return cli_call(cli, "page.link", &(struct link_request){.token = made.token}, ret, err);
@@ -284,7 +284,7 @@ const struct command command_ui = {
     .details = "Print a one-time login link for the node's web UI, and open it in a browser if\n"
                "one is available. The web UI uses your current token. Over the local socket, or\n"
                "with --role or --ttl, it gets a new token, which 'wherry token ls' lists as\n"
-               "ui-….\n\n"
+               "ui-…. Changes that are made with that token name you too.\n\n"
                "If you call a node that serves the web UI only on its loopback, this command\n"
                "opens a tunnel to it and runs until you press ctrl-c. With --no-tunnel, -q or\n"
                "--json, or if its output is not a terminal, it prints the node's own link and\n"

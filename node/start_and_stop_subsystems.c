@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "node/api/api.h"
+#include "node/api/audit/audit_queue.h"
 #include "node/api/callers.h"
 #include "node/api/cluster/docker_copies.h"
 #include "node/automation/autoscale/autoscaler.h"
@@ -211,6 +212,7 @@ static const struct part {
     {STAGE_NODE, NO_WITNESS, .start = start_replication, .on_change = replication_on_change},
     {STAGE_NODE, ALL_NODES, .start = core_start, .on_change = core_on_watch},
     {STAGE_NODE, ALL_NODES, .start = space_start},
+    {STAGE_NODE, ALL_NODES, .start = audit_queue_start},
     {STAGE_NODE, ALL_NODES, .start = keys_start},
     {STAGE_NODE, ALL_NODES, .start = certs_start},
     {STAGE_NODE, ALL_NODES, .on_change = tell_announcer},

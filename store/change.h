@@ -16,6 +16,7 @@
 #ifndef WHERRY_STORE_CHANGE_H
 #define WHERRY_STORE_CHANGE_H
 
+#include "store/audit_trail.h"
 #include "store/deploy/deploy_record.h"
 #include "store/git/git_source.h"
 #include "store/model.h"
@@ -130,6 +131,7 @@
     X(USER_LOGIN, 198, user_login)                                                                 \
     X(USER_LOGOUT, 199, user_logout)                                                               \
     X(UI_SET, 200, ui_set)                                                                         \
+    X(AUDIT_REPORT, 210, audit_report)                                                             \
     X(NODE_HOLD, 186, node_hold)                                                                   \
     X(DNS_SET, 58, dns_set)                                                                        \
     X(DNS_REMOVE, 59, dns_remove)

@@ -14,6 +14,12 @@ bool author_is_empty(const struct author *author)
     return !*str_or_empty(author->name) && !*str_or_empty(author->commit);
 }
 
+char *author_person(const char *name)
+{
+    const char *via = strstr(name, AUTHOR_VIA LOGIN_TOKEN_PREFIX);
+    return via ? str_printf("%.*s", (int)(via - name), name) : str_copy(name);
+}
+
 void author_set(struct author *author, const char *name, const char *commit)
 {
     char clean[AUTHOR_NAME_SIZE];

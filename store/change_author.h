@@ -21,6 +21,12 @@ enum {
 #define AUTHOR_AUTO_UPDATE   "automatic update"
 #define AUTHOR_AUTO_ROLLBACK "automatic rollback"
 
+/* This joins a person and the token of their login, as in "token ann via ui-494f714a". */
+#define AUTHOR_VIA " via "
+
+/* A token whose name begins with this is a login of whoever has created it. */
+#define LOGIN_TOKEN_PREFIX "ui-"
+
 /* Who made a change. It is empty for the cluster's routine work, such as placing tasks. */
 struct author {
     char *name;   /* "token ci", "user alice on n1", or an AUTHOR_AUTO_* name */
@@ -32,6 +38,9 @@ bool author_commit_is_valid(const char *commit);
 
 /* True when @author names nobody and no commit. */
 bool author_is_empty(const struct author *author);
+
+/* Return the author's @name without the login that it may end with, as a new string. */
+char *author_person(const char *name);
 
 /* Replace @author by copies of @name and @commit, which may be NULL or point into @author. The name
  * is cut to fit AUTHOR_NAME_SIZE, and bytes that are not printable ASCII become '?'. An invalid

@@ -47,6 +47,8 @@ const struct schema_addition schema_additions[] = {
     {12, "CREATE TABLE deploy_record(id INTEGER PRIMARY KEY, stack_id INTEGER NOT NULL,"
          " record BLOB NOT NULL)"},
     {12, "CREATE INDEX deploy_record_stack ON deploy_record(stack_id)"},
+    {12, "CREATE TABLE audit_entry(id INTEGER PRIMARY KEY, account INTEGER NOT NULL,"
+         " record BLOB NOT NULL)"},
     {0},
 };
 

@@ -632,6 +632,7 @@ struct token {
     int64_t created_ms; /* by the state's time */
     int64_t created_index;
     int64_t modified_index;
+    char *login_of FIELD(.since = 12);  /* of a LOGIN_TOKEN_PREFIX token: the author who made it */
     bool once FIELD(.since = 10);       /* a join token that admits only one node */
     int64_t used_by FIELD(.since = 10); /* that node's ID */
     char **domains FIELD(.since = 11); /* in which its stacks may have sites; none: any free name */
@@ -763,10 +764,10 @@ struct dns_record {
     int64_t modified_index;
 } RECORD(dns_record);
 
-/* Every value of event.kind. */
+/* Every value of event.kind. Only the audit trail has "container" and "image". */
 #define EVENT_KINDS                                                                                \
-    "certificate", "cluster", "config", "dns", "job", "network", "node", "registry", "secret",     \
-        "service", "stack", "task", "token", "user", "volume"
+    "certificate", "cluster", "config", "container", "dns", "image", "job", "network", "node",     \
+        "registry", "secret", "service", "stack", "task", "token", "user", "volume"
 
 enum event_severity {
     EVENT_INFO,

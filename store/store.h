@@ -52,6 +52,7 @@ enum table {
     TABLE_GIT_STACK,
     TABLE_KEPT_NAME,
     TABLE_DEPLOY_RECORD,
+    TABLE_AUDIT_ENTRY,
     TABLE_MAX
 };
 
@@ -154,7 +155,7 @@ void store_watch(struct store *store, store_watch_cb cb, void *arg);
 void store_snapshot(struct store *store, struct buf *out);
 
 /* Another store with the same state to try changes on, but for what is in configs and secrets. It
- * has no request ids, no events and no records of deploys. */
+ * has no request ids, events, audit trail or records of deploys. */
 struct store *store_copy(struct store *store);
 
 /* Replace the whole state by what store_snapshot() gave, here or on another member. ERR_CORRUPT

@@ -19,7 +19,7 @@ enum {
 };
 
 struct events_options {
-    bool follow;
+    bool follow, audit;
     const char *since, *until;
     struct arg_number tail;
     struct arg_texts filters;
@@ -35,8 +35,8 @@ static int invalid_filter(const char *text, struct err *err)
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
         buf_printf(&list, "%s%s", i > 0 ? ", " : "", kinds[i]);
     return err_set(err, ERR_INVALID,
-                   "invalid --filter '%.60s': expected name=NAME, or kind= with one of %s", text,
-                   list.data);
+                   "invalid --filter '%.30s': expected by=WHO, name=NAME, or kind= with one of %s",
+                   text, list.data);
 }
 
 /* "kind=task" and its like. */
@@ -48,6 +48,7 @@ static int read_filters(const struct events_options *o, struct event_request *re
         const char *text = o->filters.items[i];
         const char *kind = str_starts(text, "kind=") ? text + strlen("kind=") : NULL;
         const char *name = str_starts(text, "name=") ? text + strlen("name=") : NULL;
+        const char *by = str_starts(text, "by=") ? text + strlen("by=") : NULL;
         bool known = false;
         for (size_t k = 0; kind && k < ARRAY_SIZE(kinds); k++)
             known |= strcmp(kind, kinds[k]) == 0;
@@ -55,6 +56,8 @@ static int read_filters(const struct events_options *o, struct event_request *re
             request->kinds[request->kinds_n++] = str_copy(kind);
         else if (name && !request->name)
             request->name = str_copy(name);
+        else if (by && *by && !request->by)
+            request->by = str_copy(by);
         else
             return invalid_filter(text, err);
     }
@@ -203,7 +206,7 @@ static int run_events(struct cli *cli, const void *options, int words_n, char **
                       struct err *err)
 {
     const struct events_options *o = options;
-    struct event_request request = {0};
+    struct event_request request = {.audit = o->audit};
     int64_t until_ms;
     bool some = o->tail.given || (o->follow && !o->since);
     struct ring ring = {.max = o->tail.given ? (size_t)o->tail.value : FOLLOW_TAIL};
@@ -228,20 +231,27 @@ static int run_events(struct cli *cli, const void *options, int words_n, char **
 
 const struct command command_events = {
     .name = "events",
-    .usage = "[-f] [--since TIME] [--until TIME] [-n N] [--filter KEY=VALUE] [--json] [NAME]",
+    .usage =
+        "[--audit] [-f] [--since TIME] [--until TIME] [-n N] [--filter KEY=VALUE] [--json] [NAME]",
     .summary = "show cluster events",
     .details = "Show events, oldest first: changes to stacks, services, tasks, jobs and nodes,\n"
                "and actions by users. NAME limits the output to a stack, service, task or node\n"
                "and everything in it. Every node keeps the last 4096 events as part of the\n"
                "cluster state. An event that somebody caused names the token or the Unix user,\n"
                "and the git commit if one was deployed.\n\n"
+               "--audit shows the audit trail instead: only what people and tokens have done,\n"
+               "including commands in containers, copied files and keys that were read. It is\n"
+               "kept apart, so the events of tasks and jobs do not push it out.\n\n"
                "With -f, follow new events from all nodes; each is shown once. TIME is 10m\n"
                "(ago), 2026-11-27T10:00 or a Unix timestamp. --json prints one object per line.",
     .examples = "  wherry cluster events shop\n"
                 "  wherry cluster events -f --filter kind=task --filter kind=node\n"
+                "  wherry cluster events --audit --filter by=ann shop\n"
                 "  wherry cluster events --since 1h --json | jq -r .text\n",
     .options =
         (const struct arg_option[]){
+            ARG_OPTION(struct events_options, ARG_FLAG, audit, 0, "audit", NULL,
+                       "show what people and tokens have done"),
             ARG_OPTION(struct events_options, ARG_FLAG, follow, 'f', "follow", NULL,
                        "follow new events"),
             ARG_OPTION(struct events_options, ARG_TEXT, since, 0, "since", "TIME",
@@ -251,7 +261,7 @@ const struct command command_events = {
             ARG_OPTION(struct events_options, ARG_NUMBER, tail, 'n', "tail", "N",
                        "only show the last N events (default with -f: 10)"),
             ARG_OPTION(struct events_options, ARG_TEXTS, filters, 0, "filter", "KEY=VALUE",
-                       "filter by kind=KIND (repeatable) or name=NAME"),
+                       "filter by kind=KIND (repeatable), name=NAME or by=WHO"),
             ARG_END,
         },
     .options_size = sizeof(struct events_options),

@@ -21,6 +21,8 @@ struct event_request {
     char *name;       /* of a stack, service, task or node, and what is below it; "": all */
     char **kinds;     /* "task", "node", …; none: all */
     size_t kinds_n;
+    bool audit; /* read the audit trail (store/audit_trail.h), which has IDs of its own */
+    char *by;   /* whole words of the author, such as "ann" or "token ann"; "": all */
 } RECORD(event_request);
 
 struct event_info {

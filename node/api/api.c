@@ -11,6 +11,7 @@
 #include "cluster/api/api_stack_usage.h"
 #include "cluster/bus/bus.h"
 #include "cluster/rpc/server.h"
+#include "node/api/audit/audit_action.h"
 #include "node/api/callers.h"
 #include "node/api/daemon_state_for_api.h"
 #include "node/api/service/api_autoscale.h"
@@ -104,12 +105,15 @@ static void call_free(struct api_call *c)
     callers_done(c);
     caller_release(&c->caller);
     free(c->http_identity);
+    free(c->action);
     free(c);
 }
 
 static void send_reply(struct api_call *c, struct reply *reply)
 {
     audit_log_end(c, reply);
+    if (reply->code == 0)
+        audit_action_record(c);
     say(c, reply);
     call_free(c);
 }
@@ -157,6 +161,7 @@ bool api_may_change(struct api_call *c, int kind, const void *body)
 
 void api_propose(struct api_call *c, int kind, const void *body)
 {
+    c->handed_on = true;
     if (api_may_change(c, kind, body))
         propose_request(c->daemon->member->propose, &c->caller, (enum change_kind)kind, body,
                         c->has_request_id ? c->request_id : NULL, c->begin, PROPOSE_TIMEOUT_MS,
@@ -177,6 +182,7 @@ const struct verb *api_verb(const char *name)
 static void run_handler(struct api_call *c, const void *request)
 {
     struct err err;
+    c->action = audit_action_new(c->verb, request);
     if (scope_check_request(c->daemon->store, &c->caller, c->verb, request, &err) < 0)
         api_fail(c, &err);
     else

@@ -10,10 +10,11 @@
 
 /* This is daemon.verbs. A "verb" is an API method. */
 struct verbs_parts {
-    struct callers *callers; /* tracks the open calls of remote clients (callers.h) */
-    struct quota quota;      /* limits the open calls of each other node */
-    int backup_readers;      /* the number of open calls that list the files of a backup */
-    int snapshot_readers;    /* the number of open calls that list a backup target's snapshots */
+    struct callers *callers;   /* tracks the open calls of remote clients (callers.h) */
+    struct audit_queue *audit; /* NULL unless this node is in a cluster */
+    struct quota quota;        /* limits the open calls of each other node */
+    int backup_readers;        /* the number of open calls that list the files of a backup */
+    int snapshot_readers;      /* the number of open calls that list a backup target's snapshots */
 };
 
 #endif

@@ -105,6 +105,7 @@ void apply_event_as(struct apply *apply, enum event_severity severity, const cha
     if (severity != EVENT_INFO && store_level(apply->store) >= 10)
         event.severity = severity;
     apply_put(apply, TABLE_EVENT, &event);
+    audit_trail_add(apply, &event);
 }
 
 /* --- one change ---------------------------------------------------------------------------- */

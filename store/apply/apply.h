@@ -55,6 +55,11 @@ void apply_event_as(struct apply *apply, enum event_severity severity, const cha
 /* The same for an event that reports no problem. */
 #define apply_event(apply, ...) apply_event_as(apply, EVENT_INFO, __VA_ARGS__)
 
+/* --- apply_audit_trail.c ------------------------------------------------------------------- */
+
+/* Copy @event to the audit trail, unless it is routine work or the level is too low. */
+void audit_trail_add(struct apply *apply, const struct event *event);
+
 /* --- apply_key.c --------------------------------------------------------------------------- */
 
 /* Refuse (ERR_INVALID) keys that are not described as keys are. */

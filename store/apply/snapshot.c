@@ -75,7 +75,8 @@ struct store *store_copy(struct store *store)
         if (str_equal(name, "content"))
             copy_contents(store, copy);
         else if (!str_equal(name, "secret_key") && !str_equal(name, "request") &&
-                 !str_equal(name, "event") && !str_equal(name, "deploy_record"))
+                 !str_equal(name, "event") && !str_equal(name, "audit_entry") &&
+                 !str_equal(name, "deploy_record"))
             copy_table(store, copy, name);
     }
     sqlite3_finalize(tables);
@@ -105,10 +106,11 @@ static int64_t largest_id(struct sql *sql_, enum table table)
 static int counters_verify(struct sql *sql_, const struct store_meta *meta, struct err *err)
 {
     for (int table = 0; table < TABLE_MAX; table++) {
-        int64_t last = table == TABLE_NODE      ? meta->last_node_id
-                       : table == TABLE_EVENT   ? meta->last_event_id
-                       : table == TABLE_CLUSTER ? 1
-                                                : meta->last_id;
+        int64_t last = table == TABLE_NODE          ? meta->last_node_id
+                       : table == TABLE_EVENT       ? meta->last_event_id
+                       : table == TABLE_CLUSTER     ? 1
+                       : table == TABLE_AUDIT_ENTRY ? INT64_MAX / 2 /* it has no counter */
+                                                    : meta->last_id;
         if (largest_id(sql_, (enum table)table) > last)
             return err_set(err, ERR_CORRUPT, "snapshot: a %s has an ID that was never allocated",
                            table_info((enum table)table)->name);

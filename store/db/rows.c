@@ -45,6 +45,7 @@ static const struct table_info tables[TABLE_MAX] = {
     [TABLE_GIT_STACK] = {INFO(git_stack), .named = true},
     [TABLE_KEPT_NAME] = {INFO(kept_name), .named = true},
     [TABLE_DEPLOY_RECORD] = {INFO(deploy_record), .columns = {COLUMN(deploy_record, stack_id)}},
+    [TABLE_AUDIT_ENTRY] = {INFO(audit_entry), .columns = {COLUMN(audit_entry, account)}},
     [TABLE_REGISTRY] = {INFO(registry), .named = true},
     [TABLE_HOST_PATH] = {INFO(host_path), .named = true},
     [TABLE_ISSUER] = {INFO(issuer)},
@@ -142,6 +143,7 @@ static char *row_name(enum table table, const void *row)
     case TABLE_DNS_RECORD:
     case TABLE_DISK_REPORT:
     case TABLE_DEPLOY_RECORD:
+    case TABLE_AUDIT_ENTRY:
     case TABLE_MAX:
         break;
     }

@@ -44,6 +44,10 @@ enum {
     X(EVENT_DROP, "DELETE FROM event WHERE id <= ?1")                                              \
     X(EVENT_AFTER, "SELECT record FROM event WHERE id > ?1 ORDER BY id LIMIT ?2")                  \
     X(EVENT_OLDEST, "SELECT min(id) FROM event")                                                   \
+    X(AUDIT_NEWEST, "SELECT max(id) FROM audit_entry")                                             \
+    X(AUDIT_AFTER, "SELECT record FROM audit_entry WHERE id > ?1 ORDER BY id LIMIT ?2")            \
+    X(AUDIT_DROP, "DELETE FROM audit_entry WHERE id IN (SELECT id FROM audit_entry ORDER BY "      \
+                  "row_number() OVER (PARTITION BY account ORDER BY id DESC) DESC, id LIMIT ?1)")  \
     X(TASK_IN_SLOT, "SELECT record FROM task WHERE service_id = ?1 AND slot = ?2 ORDER BY id")     \
     X(TASK_OF_REVISION, "SELECT 1 FROM task WHERE service_id = ?1 AND revision = ?2 LIMIT 1")      \
     X(TASK_OF_SERVICE, "SELECT 1 FROM task WHERE service_id = ?1 LIMIT 1")                         \

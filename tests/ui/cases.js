@@ -256,7 +256,7 @@ await test("two people edit a stack: a name in use is pointed out, and an outdat
   await other.close();
 
   await button("Deploy pair").click();
-  await see(/has changed since the plan, in deploy 2 by token /, ".notice.bad");
+  await see(/has changed since the plan, in deploy 2 by user root .*via ui-/, ".notice.bad");
   assert.deepEqual(await environment("pair.app"), ["COLOUR=theirs"]);
   await page.reload();
   assert.equal(await page.getByLabel("Variables (.env)").inputValue(), "COLOUR=theirs");

@@ -78,6 +78,17 @@ await test("events and history say who made a change", async () => {
     .first()
     .waitFor();
   assert.equal(await row(/assigned to/).count(), 0);
+  await field("Filter events").fill("");
+  await row(/assigned to/)
+    .first()
+    .waitFor();
+  await field("Source").selectOption("audit");
+  await row(/assigned to/)
+    .first()
+    .waitFor({ state: "detached" });
+  await row(/store\.old.*by token ci/)
+    .first()
+    .waitFor();
 });
 
 await test("a phone shows the health on every screen, endpoints in lists, and host names in whole words", async () => {

@@ -4,6 +4,7 @@
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/common/waiters.h"
+#include "store/level.h"
 
 struct listing {
     struct api_call *call;
@@ -26,11 +27,23 @@ static bool is_of_kinds(const struct event_request *request, const char *kind)
     return request->kinds_n == 0;
 }
 
-/* A token for some stacks sees what happens to them, and to the machines they are on. */
-static bool is_seen(const struct caller *caller, const struct event *e)
+/* True when @words are whole words of @author: "ann" of "user root (ann) on n1". */
+static bool is_by(const char *author, const char *words)
 {
+    const size_t n = strlen(words);
+    for (const char *at = author; n > 0 && (at = strstr(at, words)); at++)
+        if ((at == author || strchr(" (", at[-1])) && (at[n] == '\0' || strchr(" )", at[n])))
+            return true;
+    return n == 0;
+}
+
+/* A token for some stacks sees what happens to them, and to the machines they are on. It does not
+ * see what people do on those machines. */
+static bool is_seen(const struct listing *l, const struct event *e)
+{
+    const struct caller *caller = &l->call->caller;
     static const char *const of_stacks[] = {"stack", "service", "task", "job"};
-    if (caller->token.stacks_n == 0 || str_equal(e->kind, "node"))
+    if (caller->token.stacks_n == 0 || (str_equal(e->kind, "node") && !l->request.audit))
         return true;
     for (size_t i = 0; i < ARRAY_SIZE(of_stacks); i++) {
         if (!str_equal(e->kind, of_stacks[i]))
@@ -48,7 +61,7 @@ static bool is_wanted(const struct listing *l, const struct event *e)
 {
     return e->at_ms >= l->request.since_ms && is_of_kinds(&l->request, str_or_empty(e->kind)) &&
            is_below(str_or_empty(e->object), str_or_empty(l->request.name)) &&
-           is_seen(&l->call->caller, e);
+           is_by(str_or_empty(e->author.name), str_or_empty(l->request.by)) && is_seen(l, e);
 }
 
 /* Take those that are there; what is not wanted moves the cursor on. */
@@ -59,7 +72,10 @@ static void take(struct listing *l, size_t max)
     size_t n = EVENT_PAGE;
     while (n == EVENT_PAGE && reply->events_n < max) {
         bool lost;
-        store_events(l->call->daemon->store, reply->last, EVENT_PAGE, &events, &n, &lost);
+        if (l->request.audit)
+            audit_trail_read(l->call->daemon->store, reply->last, EVENT_PAGE, &events, &n, &lost);
+        else
+            store_events(l->call->daemon->store, reply->last, EVENT_PAGE, &events, &n, &lost);
         reply->lost |= lost && reply->last > 0;
         size_t i = 0;
         for (; i < n && reply->events_n < max; i++) {
@@ -98,6 +114,11 @@ static bool poll_events(void *arg, bool last)
 void api_event_list(struct api_call *c, const void *request)
 {
     const struct event_request *r = request;
+    if (r->audit && store_level(c->daemon->store) < AUDIT_LEVEL) {
+        api_fail_with(c, ERR_UNSUPPORTED,
+                      "the audit trail begins once all nodes are upgraded (see 'wherry node ls')");
+        return;
+    }
     struct listing *l = mem_alloc(1, sizeof(*l));
     l->call = c;
     record_copy(&event_request_type, r, &l->request);

@@ -8,6 +8,7 @@
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/network/mesh/nat_traversal.h"
+#include "store/level.h"
 
 #include <openssl/crypto.h>
 
@@ -112,6 +113,9 @@ bool api_token_make(struct api_call *c, const struct token_request *r, token_mad
                                  .witness = r->witness,
                                  .once = r->once};
     record_copy(&token_type, &rights, &change.token);
+    if (r->kind == TOKEN_CALL && str_starts(str_or_empty(r->name), LOGIN_TOKEN_PREFIX) &&
+        store_level(c->daemon->store) >= AUDIT_LEVEL)
+        change.token.login_of = author_person(c->caller.name);
     const int64_t ttl_ms = r->ttl_ms == 0 && r->kind == TOKEN_JOIN ? DAY_MS : r->ttl_ms;
     char *text = api_token_draft(c, ttl_ms, &change.token, err);
     if (text)

@@ -215,6 +215,7 @@ static void on_checked(void *arg, const struct err *err, const char *warning)
     struct api_call *c = w->call;
     struct change_solo_act change = {w->action, w->service_id, w->deploy.services->spec};
     (void)warning;
+    c->handed_on = true;
     if (err->code != 0)
         fail(w, err);
     else if (c->daemon->stopping)

@@ -13,6 +13,7 @@
 
 #include <stdbool.h>
 
+struct audit_action;
 struct callers;
 struct daemon;
 struct http_request;
@@ -50,6 +51,9 @@ struct api_call {
     bool counted;            /* the call counts toward the limit on open calls of node @from */
     bool bulk; /* the answer goes to node @from over the connection for large transfers */
     bool over; /* the call was aborted, so a later answer is dropped */
+    struct audit_action *action; /* what the audit trail gets if the call succeeds; NULL: nothing */
+    char container[40];          /* the ID of the container on this node that the call acts on */
+    bool handed_on; /* another node or a change of the state does the work, and records it */
     /* Set while the call is in the list of callers.c, linked by @next and @prev. */
     struct callers *watcher;
     struct api_call *next, *prev;

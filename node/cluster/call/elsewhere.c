@@ -16,6 +16,7 @@ static void on_reply(void *arg, const struct err *err, const struct reply *reply
 {
     struct api_call *c = arg;
     struct err remote = {0};
+    c->handed_on = true;
     if (err->code != 0)
         api_fail(c, err);
     else if (reply_get_err(reply, &remote) < 0)

@@ -247,6 +247,7 @@ static void forward_to(struct api_call *c, int64_t node, const void *request, in
                         .token = c->caller.secret,
                         .author = c->caller.name,
                         .body = {(unsigned char *)body.data, body.len}};
+    c->handed_on = true;
     forward_call(c->daemon->reach->forward, node, &call, timeout_ms, on_forwarded, c);
 }
 
@@ -326,20 +327,16 @@ bool container_route(struct api_call *c, const void *request, int64_t timeout_ms
                      struct container_target *ret)
 {
     const struct container_request *r = request;
-    struct err err;
-    if (!route(c, request, timeout_ms))
-        return false;
-    if (find_here(c, str_or_empty(r->container), ret, &err) == 0)
-        return true;
-    api_fail(c, &err);
-    return false;
+    return route(c, request, timeout_ms) && container_find(c, str_or_empty(r->container), ret);
 }
 
 bool container_find(struct api_call *c, const char *text, struct container_target *ret)
 {
     struct err err;
-    if (find_here(c, text, ret, &err) == 0)
-        return true;
-    api_fail(c, &err);
-    return false;
+    if (find_here(c, text, ret, &err) < 0) {
+        api_fail(c, &err);
+        return false;
+    }
+    str_fill(c->container, sizeof(c->container), ret->id);
+    return true;
 }

@@ -103,5 +103,7 @@ bool enter_find(struct api_call *c, int64_t task_id, const char *container, cons
         enter_task(c, &task, privileged) && !call_goes_on(c, task.node_id, request, START_MS);
     record_release(&task_type, &task);
     snprintf(id, 40, "t%lld", (long long)task_id);
+    if (here)
+        str_fill(c->container, sizeof(c->container), id);
     return here;
 }

@@ -56,6 +56,8 @@ void caller_title(const struct caller *caller, char *out, size_t size)
     const char *name = str_or_empty(caller->token.name);
     if (caller->trusted)
         str_fill(out, size, "");
+    else if (*str_or_empty(caller->token.login_of))
+        snprintf(out, size, "%s" AUTHOR_VIA "%s", caller->token.login_of, name);
     else if (*name)
         snprintf(out, size, "%s %s", caller->token.is_user ? "user" : "token", name);
     else
@@ -660,7 +662,7 @@ int rights_check_change(struct store *store, const struct caller *caller, int ki
         kind == CHANGE_PATH_REPORT || kind == CHANGE_SLOT_CLAIM || kind == CHANGE_FILE_WRITTEN ||
         kind == CHANGE_COPY || kind == CHANGE_NODE_ROLLED_BACK || kind == CHANGE_QUOTA_CLAIM ||
         kind == CHANGE_DISK_REPORT || kind == CHANGE_LIVE_MOVE || kind == CHANGE_POOL_REPORT ||
-        kind == CHANGE_TASK_LAYERS ||
+        kind == CHANGE_TASK_LAYERS || kind == CHANGE_AUDIT_REPORT ||
         (kind == CHANGE_NODE_UPDATE && ((const struct change_node_update *)body)->set_self))
         return refuse_change(caller, kind, err);
     if (caller->token.role == TOKEN_ADMIN)

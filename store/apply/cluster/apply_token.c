@@ -75,7 +75,8 @@ static int check_token(const struct token *token, struct err *err)
         return err_set(err, ERR_INVALID, "only a join token can be for a witness");
     if (token->kind == TOKEN_CALL && token->once)
         return err_set(err, ERR_INVALID, "only a join token can be single-use");
-    if (strlen(str_or_empty(token->created_by)) > TOKEN_MAKER_MAX)
+    if (strlen(str_or_empty(token->created_by)) > TOKEN_MAKER_MAX ||
+        strlen(str_or_empty(token->login_of)) > TOKEN_MAKER_MAX)
         return err_set(err, ERR_TOOBIG, "the name of the token's creator is too long");
     return check_scope(token, err);
 }

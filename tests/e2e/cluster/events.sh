@@ -40,6 +40,28 @@ test_case "a call that another node answers keeps its user" by "volume spare cre
 w 2 key rotate >/dev/null
 test_case "a key rotation names its user" by "cluster .* cluster key 2 is now in use <$root n2>"
 
+# The audit trail also has what changes no state.
+trail() { w 1 events --audit --json | jq -r '"\(.kind) \(.object) \(.text) <\(.by)>"'; }
+audited() { trail | grep -Ex "$1"; }
+in_trail() { succeeds_within 10 audited "$1"; }
+lacks() { local all && all=$(trail) && [[ $all != *"$1"* ]]; }
+ann=$(w 1 token create -q ann)
+link=$("$WHERRY" -H "$PREFIX.1" --token "$ann" ui --ttl 1h -q)
+login=$(in_host 1 curl -fsS -m 60 -d '' -H "Authorization: Bearer ${link##*/}" 127.0.0.1:7480/page/login | jq -r .token)
+"$WHERRY" -H "$PREFIX.2" --token "$login" restart shop.web >/dev/null
+test_case "a login names its maker" grep -E 'restarted +token ann via ui-[0-9a-f]{8} ' <(w 1 history shop.web)
+"$WHERRY" -H "$PREFIX.3" --token "$login" exec -e PASSWORD=hunter2 shop.web echo hunter2 >/dev/null
+test_case "a command in a container is in the audit trail" in_trail 'task shop.web.1 command started on n[123] <token ann via ui-[0-9a-f]{8}>'
+w 2 container cp shop.web.1:/bin/busybox "$LAB_RUN/busybox" >/dev/null
+test_case "so is a copied file" in_trail "task shop.web.1 files copied from /bin/busybox on n[123] <$root n2>"
+docker_api 3 '/containers/shop-web-1/pause' ''
+docker_api 3 '/containers/shop-web-1/unpause' ''
+test_case "and an action through the Docker API" in_trail "task shop.web.1 resumed on n[123] <$root n3>"
+w 1 volume export --node n2 spare "$LAB_RUN/spare.tar" >/dev/null
+test_case "and an export from another node" in_trail "volume spare exported on n2 <$root n1>"
+test_case "but no argument or variable" lacks hunter2
+test_case "and no routine event" lacks 'assigned to'
+
 # Lines of logs by time.
 w 1 deploy -f "$(compose talk <<'YAML'
 name: talk

@@ -60,7 +60,7 @@ STAGED_RUN(events_are_selected_by_name_and_kind)
     const char *two = succeeds(N2, EVENTS " --filter kind=node --filter kind=stack");
     expect(has_only(two, "^(node|stack) ") && lines(two, "^node ") && lines(two, "^stack "));
     expect(lines(exits(2, N1, "events --filter kind=cat"),
-                 "invalid --filter 'kind=cat': expected name=NAME, or kind="));
+                 "invalid --filter 'kind=cat': expected by=WHO, name=NAME, or kind="));
 }
 
 STAGED_RUN(events_are_selected_by_time_and_number)

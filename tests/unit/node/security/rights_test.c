@@ -337,7 +337,7 @@ static int expected_change(enum who who, int kind)
         kind == CHANGE_TASK_REPORT || kind == CHANGE_SLOT_CLAIM || kind == CHANGE_LIVE_MOVE ||
         kind == CHANGE_FILE_WRITTEN || kind == CHANGE_COPY || kind == CHANGE_NODE_ROLLED_BACK ||
         kind == CHANGE_QUOTA_CLAIM || kind == CHANGE_DISK_REPORT || kind == CHANGE_POOL_REPORT ||
-        kind == CHANGE_TASK_LAYERS;
+        kind == CHANGE_TASK_LAYERS || kind == CHANGE_AUDIT_REPORT;
     bool deploy = kind == CHANGE_STACK_DEPLOY || kind == CHANGE_STACK_REMOVE ||
                   kind == CHANGE_SERVICE_SCALE || kind == CHANGE_SERVICE_STOP ||
                   kind == CHANGE_SERVICE_RESTART || kind == CHANGE_SERVICE_RETIRE ||

@@ -32,13 +32,24 @@ export function Events({ name }) {
   const [filter, setFilter] = useState("");
   const [least, setLeast] = useState("");
   const [hours, setHours] = useState("24");
-  const list = useLoad((before) => readOn({ name, since_ms: +hours && Date.now() - hours * 3600000 }, before), hours);
+  const [source, setSource] = useState("");
+  const request = () => ({ name, since_ms: +hours && Date.now() - hours * 3600000, ...(source && { audit: true }) });
+  const list = useLoad((before) => readOn(request(), before), hours + source);
   const wanted = (e) =>
     (!least || [least, "error"].includes(e.severity)) && matches(filter, e.kind, e.object, e.text, e.by, e.commit);
   return (
     <>
       <div class="tools">
         <Filter label="Filter events" value={filter} set={setFilter} />
+        <Choice
+          label="Source"
+          value={source}
+          set={setSource}
+          options={[
+            ["", "Cluster events"],
+            ["audit", "Audit trail"],
+          ]}
+        />
         <Choice
           label="Severity"
           value={least}
