@@ -60,8 +60,8 @@ enum field_scope {
     SCOPE_STACK_OR_NONE, /* the same, but "" is for everyone */
     SCOPE_OWN_STACK,     /* a stack to deploy, which excludes previews */
     SCOPE_TASK_ID,       /* 0 is for everyone */
-    SCOPE_SERVICE_ID,    /* 0 is for everyone */
-    SCOPE_BY_METHOD,     /* in a request that many methods share: each says what it names */
+    SCOPE_NETWORK,       /* by its name; one that no stack owns is for everyone */
+    SCOPE_BY_METHOD,     /* in a record that several methods share: each says what it names */
 };
 
 /* Owned bytes. */

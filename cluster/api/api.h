@@ -507,7 +507,7 @@ struct stack_history_reply {
 struct service_info {
     int64_t id;
     char *name; /* "app.web" */
-    char *stack;
+    char *stack FIELD(.scope = SCOPE_STACK);
     char *mode;
     char *image;
     int64_t replicas; /* wanted; of global services the nodes that fit */
@@ -561,9 +561,9 @@ struct scale_request {
 } RECORD(scale_request);
 
 struct task_info {
-    int64_t id;    /* 0: a slot that has no task yet */
-    char *name;    /* "app.web.2" */
-    char *service; /* "app.web" */
+    int64_t id;                                /* 0: a slot that has no task yet */
+    char *name;                                /* "app.web.2" */
+    char *service FIELD(.scope = SCOPE_STACK); /* "app.web" */
     int64_t slot;
     char *node; /* its name */
     char *image;

@@ -34,11 +34,11 @@ struct content_info {
     char *name;
     char *kind;
     int64_t version;
-    int64_t versions; /* that are kept */
-    char *stack;      /* "": made by hand */
+    int64_t versions;                                /* that are kept */
+    char *stack FIELD(.scope = SCOPE_STACK_OR_NONE); /* "": made by hand */
     int64_t size;
-    char *state;     /* of a secret: "sealed", or "due": a restore has lost it; else "" */
-    char **services; /* that have it, of whichever version */
+    char *state; /* of a secret: "sealed", or "due": a restore has lost it; else "" */
+    char **services FIELD(.scope = SCOPE_STACK); /* that have it, of whichever version */
     size_t services_n;
     struct pair *labels;
     size_t labels_n;
@@ -61,9 +61,9 @@ struct age_key_request {
 } RECORD(age_key_request);
 
 struct age_key_info {
-    char *recipient; /* the public key: "age1..." */
-    char *stack;     /* "": the cluster's key */
-    char *state;     /* "current", "previous" (it still decrypts) or "lost" (in a restore) */
+    char *recipient;                         /* the public key: "age1..." */
+    char *stack FIELD(.scope = SCOPE_STACK); /* "": the cluster's key */
+    char *state; /* "current", "previous" (it still decrypts) or "lost" (in a restore) */
     int64_t created_ms;
 } RECORD(age_key_info);
 

@@ -31,7 +31,7 @@ enum {
 };
 
 struct exec_request {
-    int64_t task_id; /* 0: @container */
+    int64_t task_id FIELD(.scope = SCOPE_TASK_ID); /* 0: @container */
     char *container; /* by name or id, on @node; for those who may do everything */
     char *node;      /* a member's name; "": the called one */
     char *name; /* 32 lower-case hexadecimal digits, drawn by the caller: a retry starts nothing
@@ -50,7 +50,7 @@ struct exec_request {
 } RECORD(exec_request);
 
 struct attach_request {
-    int64_t task_id; /* as above */
+    int64_t task_id FIELD(.scope = SCOPE_TASK_ID); /* as above */
     char *container;
     char *node;    /* as above */
     int64_t place; /* of run @run, or ATTACH_FROM_… */

@@ -25,7 +25,7 @@
  * are not given. The source deploys with the rights of the caller. If the URL uses ssh and there is
  * no key, a deploy key is generated. */
 struct git_set_request {
-    char *name;
+    char *name FIELD(.scope = SCOPE_BY_METHOD);
     struct git_settings settings;
     char *token FIELD(.secret = true);   /* an access token or password, for https */
     char *ssh_key FIELD(.secret = true); /* a private key without a passphrase */
@@ -38,7 +38,7 @@ struct git_set_request {
 
 /* git.webhook: generate a new webhook secret. The source's settings and owner do not change. */
 struct git_webhook_request {
-    char *name;
+    char *name FIELD(.scope = SCOPE_STACK_OR_NONE);
     bool remove; /* delete the webhook secret instead */
 } RECORD(git_webhook_request);
 
@@ -78,7 +78,7 @@ struct git_stack_info {
 } RECORD(git_stack_info);
 
 struct git_source_info {
-    char *name;
+    char *name FIELD(.scope = SCOPE_OWN_STACK);
     struct git_settings settings;
     /* "paused", "stopped" (its token is gone), "error" (the poll fails), or else the state of
      * @stack */

@@ -21,7 +21,7 @@ struct route_info {
     char *url;
     char *host;
     char *path;
-    char *service; /* "shop.web" */
+    char *service FIELD(.scope = SCOPE_STACK); /* "shop.web" */
     int64_t port;
     char *redirect; /* the host that clients are redirected to; "": no redirect */
     int64_t weight; /* percent of the address's requests */

@@ -21,7 +21,7 @@ struct network_create_request {
 } RECORD(network_create_request);
 
 struct network_info {
-    char *name;
+    char *name FIELD(.scope = SCOPE_NETWORK);
     char *stack; /* "": made by hand */
     char *subnet;
     char *ip_range;
@@ -32,7 +32,8 @@ struct network_info {
     int64_t addresses; /* that can be given out */
     int64_t used;      /* … and are */
     struct network_member {
-        char *name; /* "app.web" of a service's address, "app.web.2" of a task's */
+        char *name FIELD(.scope = SCOPE_STACK); /* "app.web" of a service's address, "app.web.2" of
+                                                   a task's */
         char *address;
         char *address6; /* "": none */
         char *node;     /* of a task */

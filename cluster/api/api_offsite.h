@@ -231,7 +231,7 @@ struct offsite_snapshot_info {
     char *target;
     char *id;
     char *name; /* the name of the item that was backed up */
-    char *stack;
+    char *stack FIELD(.scope = SCOPE_STACK);
     char *node;
     int64_t at_ms;
     char *method;

@@ -28,7 +28,7 @@ enum {
 };
 
 struct port_connect_request {
-    int64_t task_id; /* 0: @container */
+    int64_t task_id FIELD(.scope = SCOPE_TASK_ID); /* 0: @container */
     char *container; /* by name or id, on @node; for those who may do everything */
     char *node;      /* a member's name; "": the called one */
     char *tunnel;    /* 32 lower-case hexadecimal digits */

@@ -22,7 +22,8 @@ struct quota_node_info {
 struct quota_info {
     enum quota_kind kind;
     char *name;
-    char **stacks; /* the stacks that the quota covers and the caller may see */
+    char **stacks
+        FIELD(.scope = SCOPE_STACK); /* the stacks that the quota covers and the caller may see */
     size_t stacks_n;
     struct quota_amounts limits;
     struct quota_amounts declared; /* what the services claim (store/quota/quota_demand.h) */
@@ -32,7 +33,8 @@ struct quota_info {
     int64_t disk_used_bytes; /* as the nodes report it; 0 if there is no disk limit */
     char **disk_watched_on;  /* the nodes whose kernels cannot enforce the disk limit */
     size_t disk_watched_on_n;
-    char **previews; /* the git preview stacks of @stacks, which count against the quota too */
+    char **previews FIELD(.scope = SCOPE_STACK); /* the git preview stacks of @stacks, which count
+                                                    against the quota too */
     size_t previews_n;
 } RECORD(quota_info);
 

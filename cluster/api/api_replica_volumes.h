@@ -19,9 +19,9 @@
 /* One current slot volume. */
 struct slot_volume_info {
     char *name;
-    char *task;    /* "app.db.1", or "app.agent@n2" for a global service */
-    char *service; /* "app.db" */
-    char *target;  /* the mount point in the container, or the name of a per-replica volume */
+    char *task; /* "app.db.1", or "app.agent@n2" for a global service */
+    char *service FIELD(.scope = SCOPE_STACK); /* "app.db" */
+    char *target; /* the mount point in the container, or the name of a per-replica volume */
     char *node;
     bool used;   /* the slot's tasks mount it */
     bool moving; /* a task on another node has yet to copy it */

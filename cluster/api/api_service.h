@@ -12,7 +12,7 @@
  * to an earlier revision (0: the last stable one); "pause" its rollout, or "resume" it; "run" a job
  * now, "cancel" a run of it. */
 struct service_act_request {
-    char *name; /* "app.web" */
+    char *name FIELD(.scope = SCOPE_STACK_OR_NONE); /* "app.web" */
     char *action;
     int64_t revision; /* "cancel": number of the run; 0: the only one that is under way */
 } RECORD(service_act_request);
@@ -51,7 +51,7 @@ struct halt_reply {
 
 /* A task goes to another member, "" for any. */
 struct task_move_request {
-    char *name; /* "app.web.2" */
+    char *name FIELD(.scope = SCOPE_STACK_OR_NONE); /* "app.web.2" */
     char *node;
     bool live; /* with its memory */
 } RECORD(task_move_request);
@@ -80,8 +80,8 @@ struct history_reply {
 
 /* Something that is not as it should be, and its cause. */
 struct why_item {
-    char *object; /* "app.web", "app.web.2" */
-    char *node;   /* a member's name; "" when it is about none */
+    char *object FIELD(.scope = SCOPE_BY_METHOD); /* "app.web", "app.web.2" */
+    char *node;                                   /* a member's name; "" when it is about none */
     char
         *state; /* "stopped", "paused", "waits"; "no": this node does not take it; a task's state */
     char *cause;
@@ -125,7 +125,7 @@ struct run_info {
 } RECORD(run_info);
 
 struct job_info {
-    char *name; /* "app.backup" */
+    char *name FIELD(.scope = SCOPE_STACK); /* "app.backup" */
     char *mode;
     char *image;
     char *schedule; /* "": it runs once for each revision */

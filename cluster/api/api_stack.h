@@ -22,7 +22,7 @@
 struct stack_act_request {
     /* "app.web", or "app" for all its services but jobs. A restart of "app" also leaves out what a
      * rollback has withdrawn. */
-    char **names;
+    char **names FIELD(.scope = SCOPE_STACK_OR_NONE);
     size_t names_n;
     char *action;
 } RECORD(stack_act_request);
@@ -33,7 +33,7 @@ struct stack_act_reply {
 } RECORD(stack_act_reply);
 
 struct rollback_request {
-    char *name; /* "app" or "app.web" */
+    char *name FIELD(.scope = SCOPE_STACK_OR_NONE); /* "app" or "app.web" */
     int64_t to; /* a deploy of the stack, or a revision of the service; 0: the last good one */
     enum on_danger on_danger;
     int64_t planned_index; /* as in struct deploy_request */
@@ -41,13 +41,13 @@ struct rollback_request {
 
 /* What would change on the way from the deploy @from to the deploy @to. */
 struct stack_diff_request {
-    char *name;
+    char *name FIELD(.scope = SCOPE_STACK_OR_NONE);
     int64_t from; /* 0: the one before @to */
     int64_t to;   /* 0: the current one */
 } RECORD(stack_diff_request);
 
 struct stack_files_request {
-    char *name;
+    char *name FIELD(.scope = SCOPE_STACK_OR_NONE);
     int64_t number; /* of the deploy; 0: the current one */
 } RECORD(stack_files_request);
 

@@ -284,7 +284,7 @@ static void add_snapshot(const struct listing *l, const struct offsite_target *t
 {
     const char *stack = restic_snapshot_tag(s, "stack");
     cleanup_free char *item = offsite_item_of_path(s->path);
-    if (!item || !is_named(l->name, item, stack) || !caller_sees(&l->call->caller, stack) ||
+    if (!item || !is_named(l->name, item, stack) ||
         !offsite_snapshot_counts(target, l->repository->cluster, s->id, s->cluster, s->time_ms))
         return;
     const int64_t bytes = size_of(l->call->daemon->store, target->name, s, item);

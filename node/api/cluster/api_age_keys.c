@@ -19,12 +19,6 @@ enum {
     RECIPIENTS_MAX = 256,
 };
 
-/* Only tokens of all stacks see "", which stands for the cluster's key. */
-static bool may_use(const struct api_call *c, const struct content *key)
-{
-    return caller_sees(&c->caller, age_key_stack(key->base));
-}
-
 static bool is_lost(const struct content *key)
 {
     return key->key.data.len == 0;
@@ -51,8 +45,7 @@ void api_age_list(struct api_call *c, const void *request)
         bool is_newest = true;
         for (size_t k = i + 1; k < n && is_newest; k++)
             is_newest = !str_equal(keys[k].base, keys[i].base);
-        if (may_use(c, &keys[i]))
-            LIST_ADD(reply.keys) = describe(&keys[i], is_newest);
+        LIST_ADD(reply.keys) = describe(&keys[i], is_newest);
     }
     record_free_list(&content_type, keys, n);
     api_reply(c, &reply);
@@ -167,7 +160,8 @@ static int unwrap_with(struct api_call *c, const struct content *key, const char
 {
     cleanup_secret struct buf private_key = BUF_INIT;
     const struct seal_key *cluster_key;
-    if (!may_use(c, key))
+    /* Only tokens of all stacks see "", which stands for the cluster's key. */
+    if (!caller_sees(&c->caller, age_key_stack(key->base)))
         return refuse_key(c, err);
     if (is_lost(key))
         return err_set(err, ERR_DENIED,

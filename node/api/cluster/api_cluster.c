@@ -18,6 +18,7 @@
 #include "node/common/stalls.h"
 #include "node/common/waiters.h"
 #include "node/plan/impact.h"
+#include "node/security/auth/visible_rows.h"
 #include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 #include "node/storage/disk/copy.h"
@@ -133,10 +134,9 @@ static void count_tasks(struct daemon *d, const struct caller *caller, struct st
 {
     struct task *tasks;
     size_t n;
-    store_list(d->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
+    visible_rows_list(d->store, caller, TABLE_TASK, &tasks, &n);
     for (size_t i = 0; i < n; i++) {
-        if (tasks[i].desired != DESIRED_RUN || standalone_task_rests(&tasks[i]) ||
-            !caller_sees(caller, tasks[i].stack))
+        if (tasks[i].desired != DESIRED_RUN || standalone_task_rests(&tasks[i]))
             continue;
         s->tasks++;
         s->tasks_running += tasks[i].state == TASK_RUNNING && is_up(d, tasks[i].node_id);
@@ -144,10 +144,8 @@ static void count_tasks(struct daemon *d, const struct caller *caller, struct st
     }
     record_free_list(&task_type, tasks, n);
     struct service *services;
-    store_list(d->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
+    visible_rows_list(d->store, caller, TABLE_SERVICE, &services, &n);
     for (size_t i = 0; i < n; i++) {
-        if (!caller_sees(caller, services[i].stack))
-            continue;
         s->services++;
         s->tasks_waiting += empty_slots(d->store, &services[i]);
     }

@@ -18,7 +18,6 @@ static bool sees_any(const struct caller *caller, const struct stack_quota *quot
 }
 
 struct listing {
-    const struct caller *caller;
     const struct stack_quota *quota;
     struct quota_info *info;
 };
@@ -26,7 +25,7 @@ struct listing {
 static void add_preview(void *arg, const char *stack)
 {
     const struct listing *l = arg;
-    if (!quota_lists(l->quota, stack) && caller_sees(l->caller, stack))
+    if (!quota_lists(l->quota, stack))
         LIST_ADD(l->info->previews) = str_copy(stack);
 }
 
@@ -41,9 +40,8 @@ static void describe(struct api_call *c, const struct stack_quota *quota, struct
     quota_excess_text(&quota->limits, &ret->declared, NULL, &excess);
     ret->excess = buf_take(&excess);
     for (size_t i = 0; i < quota->stacks_n; i++)
-        if (caller_sees(&c->caller, quota->stacks[i]))
-            LIST_ADD(ret->stacks) = str_copy(quota->stacks[i]);
-    quota_each_stack(store, quota, add_preview, &(struct listing){&c->caller, quota, ret});
+        LIST_ADD(ret->stacks) = str_copy(quota->stacks[i]);
+    quota_each_stack(store, quota, add_preview, &(struct listing){quota, ret});
     for (size_t i = 0; i < quota->grants_n; i++) {
         cleanup_of(node) struct node node = {0};
         if (store_get(store, TABLE_NODE, quota->grants[i].node_id, &node) < 0 ||

@@ -236,7 +236,7 @@ void api_stack_usage(struct api_call *c, const void *request)
     struct daemon *d = c->daemon;
     struct node *nodes;
     size_t n;
-    if (*name && c->from == 0 && (!caller_sees(&c->caller, name) || !exists(d->store, name))) {
+    if (*name && c->from == 0 && !exists(d->store, name)) {
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_STACK, name, "no such stack: %.63s", name);
         return;
     }

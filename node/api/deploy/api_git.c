@@ -10,7 +10,6 @@
 #include "node/common/daemon.h"
 #include "node/monitor/status/describe_git_sources.h"
 #include "node/security/auth/git_rights.h"
-#include "node/security/auth/stack_access.h"
 #include "node/security/trust/git_credentials.h"
 #include "store/git/git_state.h"
 #include "store/level.h"
@@ -241,10 +240,7 @@ static int prepare(struct setting *s, const struct git_set_request *r, bool add,
     row->name = str_copy(str_or_empty(r->name));
     record_copy(&git_settings_type, &r->settings, &row->settings);
     s->change.adopt = r->adopt;
-    if (add && stack_access_check(&s->call->caller, row->name, err) < 0)
-        return err->code;
-    if (!add && (!caller_sees(&s->call->caller, row->name) ||
-                 store_find(d->store, TABLE_GIT_SOURCE, row->name, &s->old) < 0))
+    if (!add && store_find(d->store, TABLE_GIT_SOURCE, row->name, &s->old) < 0)
         return no_such_source(row->name, err);
     s->change.expected_revision = s->old.revision;
     row->safe_defaults = add && store_level(d->store) >= GIT_SAFE_DEFAULTS_LEVEL;
@@ -321,8 +317,7 @@ static int prepare_webhook(struct setting *s, const struct git_webhook_request *
     struct git_source *row = &s->change.source;
     unsigned char secret[WEBHOOK_SECRET_BYTES];
     const char *name = str_or_empty(r->name);
-    if (!caller_sees(&s->call->caller, name) ||
-        store_find(d->store, TABLE_GIT_SOURCE, name, row) < 0)
+    if (store_find(d->store, TABLE_GIT_SOURCE, name, row) < 0)
         return no_such_source(name, err);
     if (!is_admin(&s->call->caller) && row->owner_id != s->call->caller.token.id)
         return err_set(
@@ -361,11 +356,12 @@ void api_git_list(struct api_call *c, const void *request)
     size_t n;
     store_list(d->store, TABLE_GIT_SOURCE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++) {
-        if (!caller_holds(&c->caller, rows[i].name) || (*name && !str_equal(rows[i].name, name)))
+        if (*name && !str_equal(rows[i].name, name))
             continue;
         git_describe_source(d->store, &rows[i], daemon_now_ms(d), *name, &LIST_ADD(reply.sources));
     }
     record_free_list(&git_source_type, rows, n);
+    api_filter(c, &reply);
     if (*name && reply.sources_n == 0 && no_such_source(name, &err) < 0)
         api_fail(c, &err);
     else

@@ -727,8 +727,7 @@ static int prepare_rollback(struct deploying *w, const struct rollback_request *
                                          .now_ms = clock_wall_ms(),
                                          .with_data = with_data};
     cleanup_of(stack) struct stack stack = {0};
-    if (!caller_sees(&w->call->caller, order.stack) ||
-        store_find(store_of(w), TABLE_STACK, order.stack, &stack) < 0)
+    if (store_find(store_of(w), TABLE_STACK, order.stack, &stack) < 0)
         return err_set_reason(
             err, ERR_NOTFOUND, dot ? REASON_NO_SUCH_SERVICE : REASON_NO_SUCH_STACK, name,
             "no such %s: %.130s (see 'wherry ls')", dot ? "service" : "stack", name);

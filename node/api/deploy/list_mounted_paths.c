@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
+#include "node/security/auth/visible_rows.h"
 #include "store/storage/storage.h"
 
 enum {
@@ -92,10 +93,10 @@ void files_uses_list(const struct api_call *c, struct files_look_reply *reply)
 {
     struct service *services;
     size_t n;
-    store_list(c->daemon->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
+    visible_rows_list(c->daemon->store, &c->caller, TABLE_SERVICE, &services, &n);
     for (size_t i = 0; i < n; i++) {
         const struct service *s = &services[i];
-        if (s->removed || !caller_sees(&c->caller, s->stack))
+        if (s->removed)
             continue;
         for (size_t k = 0; k < s->spec.mounts_n && reply->uses_n < USES_MAX; k++)
             add_mount(c->daemon, s, &s->spec.mounts[k], reply);

@@ -81,7 +81,7 @@ void api_ingress_list(struct api_call *c, const void *request)
     for (size_t i = 0; i < routes.n; i++) {
         const struct route *route = &routes.items[i];
         const char *owner = route->shares->service->stack;
-        if (!caller_sees(&c->caller, owner) || (*stack && !str_equal(stack, owner)))
+        if (*stack && !str_equal(stack, owner))
             continue;
         for (size_t k = 0; k < route->shares_n; k++)
             describe(c->daemon, route, &route->shares[k], &reply.routes[reply.routes_n++]);

@@ -8,7 +8,6 @@
 #include "node/cluster/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/network/dns/records.h"
-#include "node/security/auth/other_stacks.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netsync.h"
 
@@ -131,7 +130,7 @@ static void count_users(struct api_call *c, const struct users *users, int64_t n
         if (!is_in(s->addresses, s->addresses_n, network_id, &address))
             continue;
         info->used++;
-        if (whole && caller_sees(&c->caller, s->stack))
+        if (whole)
             add_member(info, str_printf("%s.%s", s->stack, s->name), address, "");
     }
     for (size_t i = 0; i < users->tasks_n; i++) {
@@ -140,7 +139,7 @@ static void count_users(struct api_call *c, const struct users *users, int64_t n
         if (!is_in(t->addresses, t->addresses_n, network_id, &address))
             continue;
         info->used++;
-        if (!whole || !caller_sees(&c->caller, t->stack))
+        if (!whole)
             continue;
         bool known = store_get(c->daemon->store, TABLE_NODE, t->node_id, &node) == 0;
         add_member(info, str_printf("%s.%s.%lld", t->stack, t->service, (long long)t->slot),
@@ -176,11 +175,6 @@ static void describe(struct api_call *c, struct network *network, const struct u
     count_users(c, users, network->id, whole, info);
 }
 
-static bool sees(struct api_call *c, const struct network *network)
-{
-    return !other_stacks_own(c->daemon->store, &c->caller, OWNED_NETWORK, network->name);
-}
-
 void api_network_list(struct api_call *c, const void *request)
 {
     const struct name_request *r = request;
@@ -194,11 +188,12 @@ void api_network_list(struct api_call *c, const void *request)
     store_list(c->daemon->store, TABLE_TASK, BY_NONE, 0, &users.tasks, &users.tasks_n);
     reply.networks = mem_alloc(n, sizeof(*reply.networks));
     for (size_t i = 0; i < n; i++)
-        if (sees(c, &rows[i]) && (!*wanted || str_equal(rows[i].name, wanted)))
+        if (!*wanted || str_equal(rows[i].name, wanted))
             describe(c, &rows[i], &users, *wanted != '\0', &reply.networks[reply.networks_n++]);
     record_free_list(&network_type, rows, n);
     record_free_list(&service_type, users.services, users.services_n);
     record_free_list(&task_type, users.tasks, users.tasks_n);
+    api_filter(c, &reply);
     if (*wanted && reply.networks_n == 0)
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NETWORK, wanted, "no such network: %.130s",
                         wanted);

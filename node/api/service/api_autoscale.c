@@ -97,8 +97,7 @@ void api_service_load(struct api_call *c, const void *request)
     }
     store_list(c->daemon->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
     for (size_t i = 0; i < n; i++)
-        if (caller_sees(&c->caller, services[i].stack) &&
-            (!name.stack || str_equal(services[i].stack, name.stack)) &&
+        if ((!name.stack || str_equal(services[i].stack, name.stack)) &&
             (!name.service || str_equal(services[i].name, name.service)))
             add_load(c, &services[i], &reply);
     api_reply(c, &reply);

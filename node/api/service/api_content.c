@@ -10,15 +10,14 @@
 #include "store/secret/age_key.h"
 #include "store/secret/secret_variable.h"
 
-/* The services that have some version of it, and that the caller may know of. */
-static void find_services(struct api_call *c, const struct service *services, size_t n,
-                          enum content_kind kind, const char *base, char ***ret, size_t *ret_n)
+/* The services that have some version of it. */
+static void find_services(const struct service *services, size_t n, enum content_kind kind,
+                          const char *base, char ***ret, size_t *ret_n)
 {
     *ret = mem_alloc(n, sizeof(char *));
     *ret_n = 0;
     for (size_t i = 0; i < n; i++)
-        if (!services[i].removed && caller_sees(&c->caller, services[i].stack) &&
-            content_version_in(&services[i].spec, kind, base))
+        if (!services[i].removed && content_version_in(&services[i].spec, kind, base))
             (*ret)[(*ret_n)++] = str_printf("%s.%s", services[i].stack, services[i].name);
 }
 
@@ -156,8 +155,7 @@ void api_content_set(struct api_call *c, const void *request)
         size_t n;
         store_list(c->daemon->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
         *s = (struct setting){.call = c, .reply.version = change.content.version};
-        find_services(c, services, n, r->kind, given.base, &s->reply.services,
-                      &s->reply.services_n);
+        find_services(services, n, r->kind, given.base, &s->reply.services, &s->reply.services_n);
         record_free_list(&service_type, services, n);
         propose_request(c->daemon->member->propose, &c->caller, CHANGE_CONTENT_ADD, &change,
                         c->has_request_id ? c->request_id : NULL, c->begin, PROPOSE_TIMEOUT_MS,
@@ -201,12 +199,6 @@ static void tell(struct content *content, struct content_info *info, bool whole)
     }
 }
 
-static bool sees(const struct api_call *c, const struct content *content)
-{
-    return !age_key_stack(content->base) &&
-           (!*str_or_empty(content->stack) || caller_sees(&c->caller, content->stack));
-}
-
 static struct content_info *find_info(struct content_list_reply *reply, const char *name)
 {
     for (size_t i = 0; i < reply->contents_n; i++)
@@ -227,7 +219,7 @@ void api_content_list(struct api_call *c, const void *request)
     store_list(c->daemon->store, TABLE_SERVICE, BY_NONE, 0, &services, &services_n);
     reply.contents = mem_alloc(n, sizeof(*reply.contents));
     for (size_t i = 0; i < n; i++) {
-        if (rows[i].kind != r->kind || !sees(c, &rows[i]) ||
+        if (rows[i].kind != r->kind || age_key_stack(rows[i].base) ||
             (*wanted && !str_equal(rows[i].base, wanted)))
             continue;
         struct content_info *info = find_info(&reply, rows[i].base);
@@ -237,10 +229,11 @@ void api_content_list(struct api_call *c, const void *request)
         tell(&rows[i], info, *wanted != '\0');
     }
     for (size_t i = 0; i < reply.contents_n; i++)
-        find_services(c, services, services_n, r->kind, reply.contents[i].name,
+        find_services(services, services_n, r->kind, reply.contents[i].name,
                       &reply.contents[i].services, &reply.contents[i].services_n);
     record_free_list(&content_type, rows, n);
     record_free_list(&service_type, services, services_n);
+    api_filter(c, &reply);
     if (*wanted && reply.contents_n == 0)
         api_fail_reason(c, ERR_NOTFOUND,
                         r->kind == CONTENT_SECRET ? REASON_NO_SUCH_SECRET : REASON_NO_SUCH_CONFIG,

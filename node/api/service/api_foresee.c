@@ -11,6 +11,7 @@
 #include "node/plan/foresee.h"
 #include "node/plan/layer_plan.h"
 #include "node/plan/storage_changes.h"
+#include "node/security/auth/scope.h"
 #include "store/level.h"
 
 struct foreseeing {
@@ -78,8 +79,7 @@ static void on_surveyed(void *arg)
         daemon_job(f->call->daemon, POOL_CALLS, work, done, f);
 }
 
-static int scale(struct api_call *c, struct store *copy, const struct dry_run_request *r,
-                 struct err *err)
+static int scale(struct store *copy, const struct dry_run_request *r, struct err *err)
 {
     struct object_name name;
     if (object_name_parse(r->name, &name, err) < 0)
@@ -87,7 +87,7 @@ static int scale(struct api_call *c, struct store *copy, const struct dry_run_re
     struct change_service_scale change = {
         .stack = name.stack, .service = name.service, .replicas = r->replicas};
     int rv = 0;
-    if (!name.service || name.slot || !caller_sees(&c->caller, name.stack))
+    if (!name.service || name.slot)
         rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, r->name,
                             "no such service: %.130s (see 'wherry ls')", r->name);
     if (rv == 0)
@@ -96,11 +96,9 @@ static int scale(struct api_call *c, struct store *copy, const struct dry_run_re
     return rv;
 }
 
-static int find_visible_service(struct api_call *c, const char *name, struct service *ret,
-                                struct err *err)
+static int find_service(struct api_call *c, const char *name, struct service *ret, struct err *err)
 {
-    if (store_find(c->daemon->store, TABLE_SERVICE, name, ret) < 0 ||
-        !caller_sees(&c->caller, ret->stack))
+    if (store_find(c->daemon->store, TABLE_SERVICE, name, ret) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, name,
                               "no such service: %.130s (see 'wherry ls')", name);
     return 0;
@@ -131,7 +129,7 @@ static void answer_restart(struct api_call *c, const struct dry_run_request *r)
         answer_stack_restart(c, r->name);
         return;
     }
-    if (find_visible_service(c, str_or_empty(r->name), &s, &err) < 0) {
+    if (find_service(c, str_or_empty(r->name), &s, &err) < 0) {
         api_fail(c, &err);
         return;
     }
@@ -144,7 +142,7 @@ static int roll_back(struct api_call *c, struct store *copy, const struct dry_ru
                      char **ret_stack, struct err *err)
 {
     cleanup_of(service) struct service s = {0};
-    if (find_visible_service(c, str_or_empty(r->name), &s, err) < 0)
+    if (find_service(c, str_or_empty(r->name), &s, err) < 0)
         return err->code;
     const struct change_service_rollback change = {s.stack, s.name, s.revision, r->revision};
     if (foresee_apply(copy, clock_wall_ms(), CHANGE_SERVICE_ROLLBACK, &change, err) < 0)
@@ -167,6 +165,16 @@ static int drain(struct store *copy, const struct dry_run_request *r, int64_t *r
     return foresee_apply(copy, clock_wall_ms(), CHANGE_NODE_UPDATE, &change, err);
 }
 
+/* The name has no mark, because that of a drain is a node's. */
+static int check_name(const struct api_call *c, const struct dry_run_request *r, struct err *err)
+{
+    static const struct scope of_scale = {.form = FORM_OBJECT, .missing = REASON_NO_SUCH_SERVICE};
+    if (str_equal(r->action, "drain"))
+        return 0;
+    return scope_check_name(&c->caller, str_equal(r->action, "scale") ? &of_scale : c->verb->scope,
+                            str_or_empty(r->name), err);
+}
+
 void api_service_foresee(struct api_call *c, const void *request)
 {
     const struct dry_run_request *r = request;
@@ -174,6 +182,10 @@ void api_service_foresee(struct api_call *c, const void *request)
     char *stack = NULL;
     int64_t node_id = 0;
     struct err err = {0};
+    if (check_name(c, r, &err) < 0) {
+        api_fail(c, &err);
+        return;
+    }
     if (str_equal(r->action, "restart")) {
         answer_restart(c, r);
         return;
@@ -188,7 +200,7 @@ void api_service_foresee(struct api_call *c, const void *request)
     if (rv == 0)
         rv = foresee_copy(c->daemon->store, &copy, &err);
     if (rv == 0 && str_equal(r->action, "scale"))
-        rv = scale(c, copy, r, &err);
+        rv = scale(copy, r, &err);
     else if (rv == 0 && str_equal(r->action, "rollback"))
         rv = roll_back(c, copy, r, &stack, &err);
     else if (rv == 0 && str_equal(r->action, "drain"))

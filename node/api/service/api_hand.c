@@ -9,7 +9,7 @@
 #include "store/task/run_once.h"
 #include "store/task/task_serving.h"
 
-/* The service called @text, which the caller may see, in *@ret. False: @c was answered. */
+/* The service called @text, in *@ret. False: @c was answered. */
 static bool find_service(struct api_call *c, const char *text, struct service *ret)
 {
     struct object_name name;
@@ -22,8 +22,7 @@ static bool find_service(struct api_call *c, const char *text, struct service *r
     cleanup_free char *title = str_printf("%s.%s", name.stack, str_or_empty(name.service));
     if (!name.service || name.slot != 0)
         api_fail_with(c, ERR_INVALID, "invalid service name '%.60s': expected STACK.SERVICE", text);
-    else if (!caller_sees(&c->caller, name.stack) ||
-             store_find(c->daemon->store, TABLE_SERVICE, title, ret) < 0)
+    else if (store_find(c->daemon->store, TABLE_SERVICE, title, ret) < 0)
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, text,
                         "no such service: %.130s (see 'wherry ls')", text);
     else
@@ -272,7 +271,7 @@ static void move(struct api_call *c, const struct task_move_request *r,
                       r->name);
         return;
     }
-    change.task_id = caller_sees(&c->caller, name->stack) ? task_of(store, name) : 0;
+    change.task_id = task_of(store, name);
     if (change.task_id == 0) {
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, r->name,
                         "no such task: %.60s (or it is not meant to be running)", r->name);

@@ -10,6 +10,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/common/waiters.h"
+#include "node/security/auth/visible_rows.h"
 #include "node/task/history/task_history.h"
 #include "runtime/container/inspect/log.h"
 #include "store/task/task_outdated.h"
@@ -159,20 +160,15 @@ static void read_here(struct api_call *c, const struct logs_request *r,
 
 /* --- of earlier tasks ------------------------------------------------------------------------- */
 
-/* @service is as for task_history_service_of(). */
-static bool may_see(struct api_call *c, const struct earlier_task *task, struct service *service)
-{
-    return task_history_service_of(c->daemon, task, service) &&
-           caller_sees(&c->caller, service->stack);
-}
-
 static void read_kept(struct api_call *c, const struct logs_request *r)
 {
     cleanup_of(service) struct service service = {0};
     size_t n;
     const struct earlier_task *tasks = task_history_list(c->daemon, &n);
     for (size_t i = 0; i < n; i++) {
-        if (tasks[i].task_id == r->task_id && may_see(c, &tasks[i], &service)) {
+        if (tasks[i].task_id == r->task_id &&
+            task_history_service_of(c->daemon, &tasks[i], &service) &&
+            caller_sees(&c->caller, service.stack)) {
             read_here(c, r, &tasks[i]);
             return;
         }
@@ -216,7 +212,7 @@ static void list_kept(struct api_call *c, const struct object_name *name, bool a
     reply->tasks = mem_alloc(n, sizeof(*reply->tasks));
     for (size_t i = 0; i < n; i++) {
         const struct earlier_task *t = &tasks[i];
-        if ((name->slot && name->slot != t->slot) || !may_see(c, t, &s) ||
+        if ((name->slot && name->slot != t->slot) || !task_history_service_of(c->daemon, t, &s) ||
             (name->stack && !str_equal(s.stack, name->stack)) ||
             (name->service && !str_equal(s.name, name->service)))
             continue;
@@ -274,12 +270,7 @@ void api_logs(struct api_call *c, const void *request)
             read_kept(c, r);
         return;
     }
-    bool there = store_get(d->store, TABLE_TASK, r->task_id, &task) == 0;
-    if (there && !caller_sees(&c->caller, task.stack)) {
-        record_release(&task_type, &task);
-        there = false;
-    }
-    if (!there) {
+    if (visible_rows_get(d->store, &c->caller, TABLE_TASK, r->task_id, &task) < 0) {
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "task %lld no longer exists",
                         (long long)r->task_id);
         return;

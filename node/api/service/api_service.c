@@ -22,7 +22,6 @@
 /* The whole picture: rows, and what the scheduler says of the slots that have no task. Any member
  * can ask it: it is a pure function of the state. */
 struct picture {
-    const struct caller *caller; /* who looks: it sees its stacks only */
     const struct daemon *daemon;
     struct store *store;
     struct view view;
@@ -34,7 +33,6 @@ static void picture_read(const struct api_call *c, struct picture *p)
     memset(p, 0, sizeof(*p));
     p->daemon = c->daemon;
     p->store = c->daemon->store;
-    p->caller = &c->caller;
     view_read(c->daemon->store, daemon_now_ms(c->daemon), &p->view);
     scheduler_plan(&p->view, &p->plan);
 }
@@ -70,10 +68,9 @@ static const struct spec *spec_of(const struct picture *p, const struct service 
 }
 
 /* Parts are compared whole: app.web is not app.web2. */
-static bool matches(const struct picture *p, const struct service *s,
-                    const struct object_name *name)
+static bool matches(const struct service *s, const struct object_name *name)
 {
-    return caller_sees(p->caller, s->stack) && (!name->stack || str_equal(s->stack, name->stack)) &&
+    return (!name->stack || str_equal(s->stack, name->stack)) &&
            (!name->service || str_equal(s->name, name->service));
 }
 
@@ -87,7 +84,7 @@ static int read_filter(const struct picture *p, const char *text, struct object_
     if (object_name_parse(text, ret, err) < 0)
         return err->code;
     for (size_t i = 0; i < p->view.services_n; i++)
-        if (matches(p, &p->view.services[i], ret))
+        if (matches(&p->view.services[i], ret))
             return 0;
     bool service = ret->service;
     object_name_release(ret);
@@ -304,11 +301,12 @@ static void describe_service(const struct picture *p, const struct service *s, b
 
 /* A list of everything that a client of release 0.8.0 could not take whole: its tables, and what it
  * does with a stack, need no more than the names. */
-static bool is_too_long(const struct api_call *c, const struct service_list_reply *reply)
+static bool is_too_long(struct api_call *c, struct service_list_reply *reply)
 {
     cleanup_buf struct buf body = BUF_INIT;
     if (c->parts || !c->server)
         return false;
+    api_filter(c, reply);
     record_encode(&service_list_reply_type, reply, &body);
     return body.len > WIRE_MESSAGE_MAX - 4096;
 }
@@ -318,7 +316,7 @@ static void list_services(const struct picture *p, const struct object_name *fil
 {
     ret->services = mem_alloc(p->view.services_n, sizeof(*ret->services));
     for (size_t i = 0; i < p->view.services_n; i++)
-        if (matches(p, &p->view.services[i], filter))
+        if (matches(&p->view.services[i], filter))
             describe_service(p, &p->view.services[i], brief, &ret->services[ret->services_n++]);
 }
 
@@ -359,7 +357,7 @@ void api_service_inspect(struct api_call *c, const void *request)
                      str_or_empty(r->name));
     for (size_t i = 0; rv == 0 && i < p.view.services_n; i++) {
         struct service_info info;
-        if (!matches(&p, &p.view.services[i], &name))
+        if (!matches(&p.view.services[i], &name))
             continue;
         describe_service(&p, &p.view.services[i], false, &info);
         api_reply(c, &info);
@@ -531,13 +529,13 @@ void api_task_list(struct api_call *c, const void *request)
     for (size_t i = 0; i < p.view.tasks_n; i++) {
         const struct task *t = &p.view.tasks[i];
         const struct service *s = service_of(&p, t->service_id);
-        if (s && matches(&p, s, &filter) && (!filter.slot || filter.slot == t->slot))
+        if (s && matches(s, &filter) && (!filter.slot || filter.slot == t->slot))
             describe_task(&p, t, s, &reply.tasks[reply.tasks_n++]);
     }
     for (size_t i = 0; i < p.plan.unplaced_n; i++) {
         const struct unplaced *u = &p.plan.unplaced[i];
         const struct service *s = service_of(&p, u->service_id);
-        if (s && matches(&p, s, &filter) && (!filter.slot || filter.slot == u->slot))
+        if (s && matches(s, &filter) && (!filter.slot || filter.slot == u->slot))
             describe_unplaced(u, s, &reply.tasks[reply.tasks_n++]);
     }
     qsort(reply.tasks, reply.tasks_n, sizeof(*reply.tasks), by_name);

@@ -83,7 +83,7 @@ void api_slot_list(struct api_call *c, const void *request)
     }
     for (size_t i = 0; i < view.slot_data_n; i++) {
         const struct slot_data *data = &view.slot_data[i];
-        if ((*stack && !str_equal(stack, data->stack)) || !caller_sees(&c->caller, data->stack))
+        if (*stack && !str_equal(stack, data->stack))
             continue;
         const struct service *service = service_of(&view, data);
         if (service)

@@ -7,6 +7,7 @@
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
+#include "node/security/auth/visible_rows.h"
 #include "runtime/image/image_newer.h"
 
 enum {
@@ -242,7 +243,7 @@ void outdated_serve(struct api_call *c, const struct outdated_request *request)
     if (!d->outdated)
         d->outdated = mem_alloc(1, sizeof(*d->outdated));
     forget_until(d->outdated, clock_boot_ms());
-    store_list(d->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
+    visible_rows_list(d->store, &c->caller, TABLE_SERVICE, &services, &n);
     struct inquiry *q = mem_alloc(1, sizeof(*q));
     *q = (struct inquiry){.next = d->outdated->inquiries,
                           .call = c,
@@ -252,8 +253,7 @@ void outdated_serve(struct api_call *c, const struct outdated_request *request)
     for (size_t i = 0; i < n; i++) {
         const struct service *s = &services[i];
         cleanup_free char *title = str_printf("%s.%s", s->stack, s->name);
-        if (!s->removed && caller_sees(&c->caller, s->stack) &&
-            (!*name || str_equal(name, s->stack) || str_equal(name, title)))
+        if (!s->removed && (!*name || str_equal(name, s->stack) || str_equal(name, title)))
             add_service(q, s, cached, *name != '\0');
     }
     record_free_list(&service_type, services, n);

@@ -8,6 +8,7 @@
 #include "cluster/api/api.h"
 #include "cluster/rpc/wire.h"
 #include "node/security/auth/rights.h"
+#include "store/object_name.h"
 
 #include "base/err.h"
 
@@ -66,6 +67,10 @@ struct api_call {
  * gets only its own rows (scope.h). */
 void api_reply(struct api_call *c, const void *record);
 
+/* Remove now from the lists of @reply, which owns them, the rows that api_reply() would leave out.
+ * This is for a handler whose answer depends on what remains. */
+void api_filter(struct api_call *c, void *reply);
+
 /* Like api_reply(), for a record that another node has filtered and encoded for this caller. */
 void api_reply_encoded(struct api_call *c, struct bytes body);
 
@@ -80,18 +85,5 @@ void api_fail_with(struct api_call *c, int code, const char *fmt, ...)
  * which may be NULL. */
 void api_fail_reason(struct api_call *c, int code, int reason, const char *object, const char *fmt,
                      ...) __attribute__((format(printf, 5, 6)));
-
-/* The parts of "stack", "stack.service" or "stack.service.3". A part that is not given is NULL, or
- * 0 for @slot, the replica's number. */
-struct object_name {
-    char *stack;
-    char *service;
-    int64_t slot;
-};
-/* Split @text into *@ret, which the caller releases. Fails with ERR_INVALID and a message that
- * shows the expected form. */
-int object_name_parse(const char *text, struct object_name *ret, struct err *err);
-/* Free the parts of @name, and zero it. */
-void object_name_release(struct object_name *name);
 
 #endif

@@ -6,6 +6,7 @@
 #include "node/frontend/docker/common/swarm_id.h"
 #include "node/frontend/docker/common/typed_json.h"
 #include "node/frontend/docker/image/cluster_images.h"
+#include "node/security/auth/visible_rows.h"
 #include "runtime/runtime.h"
 #include "scheduler/placement/filter.h"
 
@@ -126,15 +127,12 @@ static void count_from_state(struct docker_request *q)
 {
     struct task *tasks;
     size_t n;
-    int containers = 0, running = 0;
-    store_list(q->daemon->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
+    int running = 0;
+    visible_rows_list(q->daemon->store, &q->caller, TABLE_TASK, &tasks, &n);
     for (size_t i = 0; i < n; i++)
-        if (caller_sees(&q->caller, tasks[i].stack)) {
-            containers++;
-            running += tasks[i].state == TASK_RUNNING;
-        }
+        running += tasks[i].state == TASK_RUNNING;
     record_free_list(&task_type, tasks, n);
-    answer_info(q, containers, running, 0);
+    answer_info(q, (int)n, running, 0);
 }
 
 static void info(struct docker_request *q)

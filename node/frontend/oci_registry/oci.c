@@ -227,13 +227,7 @@ static void ping(struct oci_request *q)
     oci_answer(q, 200, "application/json");
 }
 
-/* Below /v2/. A path that begins with '/' follows a name; '*' is one word. */
-static const struct endpoint {
-    const char *path, *methods;
-    bool writes;
-    oci_step_cb handler;
-    const char *unknown;
-} endpoints[] = {
+const struct oci_endpoint oci_endpoints[] = {
     {"", "GET, HEAD", false, ping, "NAME_UNKNOWN"},
     {"_catalog", "GET, HEAD", false, oci_catalog, "NAME_UNKNOWN"},
     {"/tags/list", "GET, HEAD", false, oci_tags, "NAME_UNKNOWN"},
@@ -244,10 +238,11 @@ static const struct endpoint {
     {"/blobs/uploads/", "POST", true, oci_upload_begin, "BLOB_UPLOAD_UNKNOWN"},
     {"/blobs/uploads/*", "GET, PATCH, PUT, DELETE", true, oci_upload_resume, "BLOB_UPLOAD_UNKNOWN"},
     {"/blobs/*", "GET, HEAD", false, oci_blob_get, "BLOB_UNKNOWN"},
+    {0},
 };
 
 /* The name in @path, which the caller frees. NULL: the path is not this endpoint's. */
-static char *match(const struct endpoint *e, const char *path, const char *last)
+static char *match(const struct oci_endpoint *e, const char *path, const char *last)
 {
     bool word = str_ends(e->path, "*");
     cleanup_free char *end =
@@ -271,7 +266,7 @@ static char *repository_of(const char *name)
 static void route(struct oci_request *q, const char *path)
 {
     cleanup_buf struct buf allowed = BUF_INIT;
-    for (const struct endpoint *e = endpoints; e < endpoints + ARRAY_SIZE(endpoints); e++) {
+    for (const struct oci_endpoint *e = oci_endpoints; e->path; e++) {
         cleanup_free char *name = match(e, path, q->last);
         if (name)
             buf_printf(&allowed, "%s%s", allowed.len ? ", " : "", e->methods);

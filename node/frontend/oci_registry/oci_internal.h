@@ -22,6 +22,17 @@ struct oci_request;
 
 typedef void (*oci_step_cb)(struct oci_request *q);
 
+/* A route below /v2/. A path that begins with '/' follows a name, and '*' is one word. */
+struct oci_endpoint {
+    const char *path, *methods;
+    bool writes;
+    oci_step_cb handler;
+    const char *unknown; /* the error code for ERR_NOTFOUND */
+};
+
+/* The last row has no path. */
+extern const struct oci_endpoint oci_endpoints[];
+
 struct oci_request {
     /* Only the loop thread uses these fields. */
     struct http_request *http;     /* NULL: the client has left */

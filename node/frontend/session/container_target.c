@@ -7,6 +7,7 @@
 #include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
 #include "node/common/daemon.h"
+#include "node/security/auth/visible_rows.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/standalone/standalone.h"
 #include "runtime/container/container.h"
@@ -63,8 +64,7 @@ static bool is_better(const struct task *task, const struct task *best)
 
 /* "web.2" was read as service 2 of stack web. When there is none, it is task 2 of the only service
  * web: make @name that. */
-static int try_short(struct api_call *c, const struct task *tasks, size_t n,
-                     struct object_name *name, struct err *err)
+static int try_short(const struct task *tasks, size_t n, struct object_name *name, struct err *err)
 {
     const struct task *found = NULL;
     if (!name->service || name->slot || name->service[0] == '0' || strlen(name->service) > 9 ||
@@ -72,8 +72,6 @@ static int try_short(struct api_call *c, const struct task *tasks, size_t n,
         return 0;
     for (size_t i = 0; i < n; i++) {
         const struct task *t = &tasks[i];
-        if (!caller_sees(&c->caller, t->stack))
-            continue;
         if (str_equal(t->stack, name->stack) && str_equal(t->service, name->service))
             return 0;
         if (!str_equal(t->service, name->stack))
@@ -106,12 +104,12 @@ static int find_task(struct api_call *c, const char *text, struct task *ret, str
     if (rv < 0)
         return rv;
     if (c->daemon->store)
-        store_list(c->daemon->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
-    rv = try_short(c, tasks, n, &name, err);
+        visible_rows_list(c->daemon->store, &c->caller, TABLE_TASK, &tasks, &n);
+    rv = try_short(tasks, n, &name, err);
     for (size_t i = 0; i < n && rv == 0; i++) {
         const struct task *t = &tasks[i];
-        if (!caller_sees(&c->caller, t->stack) || !str_equal(t->stack, name.stack) ||
-            !str_equal(t->service, name.service) || (name.slot && t->slot != name.slot))
+        if (!str_equal(t->stack, name.stack) || !str_equal(t->service, name.service) ||
+            (name.slot && t->slot != name.slot))
             continue;
         several |= best && best->slot != t->slot && t->desired == DESIRED_RUN &&
                    best->desired == DESIRED_RUN;

@@ -8,6 +8,7 @@
 #include "node/common/daemon.h"
 #include "node/frontend/session/container_target.h"
 #include "node/security/auth/egress_rights.h"
+#include "node/security/auth/visible_rows.h"
 #include "node/security/auth/vm_isolation_rules.h"
 
 enum {
@@ -18,19 +19,6 @@ static void fail_gone(struct api_call *c, int64_t task_id)
 {
     api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "task %lld no longer exists",
                     (long long)task_id);
-}
-
-bool enter_find_task(struct api_call *c, int64_t id, struct task *ret)
-{
-    if (!c->daemon->store || store_get(c->daemon->store, TABLE_TASK, id, ret) < 0) {
-        fail_gone(c, id);
-        return false;
-    }
-    if (caller_sees(&c->caller, ret->stack))
-        return true;
-    record_release(&task_type, ret);
-    fail_gone(c, id);
-    return false;
 }
 
 bool enter_task(struct api_call *c, const struct task *task, bool privileged)
@@ -57,15 +45,17 @@ bool enter_container(struct api_call *c, const char *id, bool privileged)
     struct task task;
     char *end;
     int64_t task_id = id[0] == 't' ? strtoll(id + 1, &end, 10) : 0;
-    if (c->daemon->store && task_id > 0 && !*end &&
-        store_get(c->daemon->store, TABLE_TASK, task_id, &task) == 0) {
-        bool may = caller_sees(&c->caller, task.stack);
-        if (!may)
-            api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, id,
-                            "no such container: %.40s", id);
-        may = may && enter_task(c, &task, privileged);
+    const bool is_task = c->daemon->store && task_id > 0 && !*end;
+    if (is_task &&
+        visible_rows_get(c->daemon->store, &c->caller, TABLE_TASK, task_id, &task) == 0) {
+        const bool may = enter_task(c, &task, privileged);
         record_release(&task_type, &task);
         return may;
+    }
+    if (is_task && caller_is_limited(&c->caller)) { /* whether or not another stack has it */
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, id, "no such container: %.40s",
+                        id);
+        return false;
     }
     bool all =
         c->caller.trusted || (c->caller.token.role == TOKEN_ADMIN && c->caller.token.stacks_n == 0);
@@ -80,7 +70,8 @@ bool enter_find(struct api_call *c, int64_t task_id, const char *container, cons
     struct task task;
     struct container_target target;
     struct container_request named = {(char *)(uintptr_t)node, (char *)(uintptr_t)container};
-    int64_t solo = task_id == 0 ? container_standalone(c->daemon, &named) : 0;
+    const bool may_be_standalone = task_id == 0 && caller_sees(&c->caller, SOLO_STACK);
+    int64_t solo = may_be_standalone ? container_standalone(c->daemon, &named) : 0;
     if (solo != 0 && docker_run_task(c->daemon->store, solo, &task) == 0) {
         task_id = task.id;
         record_release(&task_type, &task);
@@ -97,8 +88,10 @@ bool enter_find(struct api_call *c, int64_t task_id, const char *container, cons
         str_fill(id, 40, target.id);
         return enter_container(c, id, privileged);
     }
-    if (!enter_find_task(c, task_id, &task))
+    if (!c->daemon->store || store_get(c->daemon->store, TABLE_TASK, task_id, &task) < 0) {
+        fail_gone(c, task_id);
         return false;
+    }
     bool here =
         enter_task(c, &task, privileged) && !call_goes_on(c, task.node_id, request, START_MS);
     record_release(&task_type, &task);

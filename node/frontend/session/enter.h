@@ -17,9 +17,6 @@
 struct api_call;
 struct task;
 
-/* The task, if the caller of @c may know of it; else @c is answered. Release *@ret. */
-bool enter_find_task(struct api_call *c, int64_t id, struct task *ret);
-
 /* May the caller go into the container of @task, @privileged: with all capabilities? Else it is
  * answered why not. */
 bool enter_task(struct api_call *c, const struct task *task, bool privileged);
@@ -30,7 +27,8 @@ bool enter_container(struct api_call *c, const char *id, bool privileged);
 
 /* The container here that @request of @c is about: that of task @task_id, or if that is 0
  * @container of member @node. True: @id is its id, and the caller may go into it. False: @c was
- * answered, or went on to the member that has the container. */
+ * answered, or went on to the member that has the container. In @request, @task_id must have the
+ * mark SCOPE_TASK_ID. */
 bool enter_find(struct api_call *c, int64_t task_id, const char *container, const char *node,
                 bool privileged, const void *request, char id[40]);
 

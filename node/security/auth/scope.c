@@ -2,14 +2,19 @@
 #include "node/security/auth/scope.h"
 
 #include "base/base.h"
-#include "base/reason.h"
+#include "node/security/auth/other_stacks.h"
 #include "node/security/auth/rights.h"
 #include "node/security/auth/stack_access.h"
+#include "node/security/auth/visible_rows.h"
+#include "store/object_name.h"
+
+#include <inttypes.h>
 
 /* One pass over a record. */
 struct walk {
     struct store *store;
     const struct caller *caller;
+    const struct scope *scope;
     enum field_scope by_method;
     bool removes; /* an item of a list that fails is removed, and the list passes */
     struct err *err;
@@ -17,35 +22,71 @@ struct walk {
 
 /* --- values ----------------------------------------------------------------------------------- */
 
-static int check_object(const struct walk *w, const char *name)
+static int check_form(enum scope_form form, const char *text, struct err *err)
 {
-    const char *dot = strchr(name, '.');
-    cleanup_free char *stack = str_printf("%.*s", (int)strcspn(name, "."), name);
-    if (caller_sees(w->caller, stack))
+    struct object_name name;
+    if (form == FORM_ANY)
         return 0;
-    if (!*name)
-        return err_set(w->err, ERR_DENIED,
-                       "this is cluster-wide, but this token is limited to specific stacks");
-    return err_set_reason(w->err, ERR_NOTFOUND, dot ? REASON_NO_SUCH_SERVICE : REASON_NO_SUCH_STACK,
-                          name, "no such %s: %.150s (run 'wherry ls' to list services)",
-                          dot ? "service" : "stack", name);
+    if (object_name_parse(text, &name, err) < 0)
+        return err->code;
+    const bool is_service = name.service && name.slot == 0, is_task = name.slot != 0;
+    object_name_release(&name);
+    if (form == FORM_SERVICE && !is_service)
+        return err_set(err, ERR_INVALID, "invalid service name '%.60s': expected STACK.SERVICE",
+                       text);
+    if (form == FORM_TASK && !is_task)
+        return err_set(err, ERR_INVALID, "invalid task name '%.60s': expected STACK.SERVICE.SLOT",
+                       text);
+    return 0;
+}
+
+static int refuse_name(const struct scope *scope, const char *name, struct err *err)
+{
+    static const struct {
+        enum reason reason;
+        const char *noun, *command;
+    } wordings[] = {
+        {REASON_NO_SUCH_STACK, "stack", "ls"},
+        {REASON_NO_SUCH_SERVICE, "service", "ls"},
+        {REASON_NO_SUCH_STACK_OR_SERVICE, "stack or service", "ls"},
+        {REASON_NO_SUCH_TASK, "task", "ps"},
+        {REASON_NO_SUCH_JOB, "job", "job ls"},
+        {REASON_NO_SUCH_GIT_SOURCE, "git source", "git ls"},
+    };
+    const enum reason reason =
+        scope->missing ?: (strchr(name, '.') ? REASON_NO_SUCH_SERVICE : REASON_NO_SUCH_STACK);
+    size_t i = 0;
+    while (wordings[i].reason != reason)
+        check(++i < ARRAY_SIZE(wordings));
+    if (check_form(scope->form, name, err) < 0)
+        return err->code;
+    return err_set_reason(err, ERR_NOTFOUND, (int)reason, name,
+                          "no such %s: %.130s (see 'wherry %s')", wordings[i].noun, name,
+                          wordings[i].command);
+}
+
+int scope_check_name(const struct caller *caller, const struct scope *scope, const char *name,
+                     struct err *err)
+{
+    cleanup_free char *stack = str_printf("%.*s", (int)strcspn(name, "."), name);
+    return !*name || caller_sees(caller, stack) ? 0 : refuse_name(scope, name, err);
 }
 
 static int check_task(const struct walk *w, int64_t id)
 {
     cleanup_of(task) struct task task = {0};
-    if (store_get(w->store, TABLE_TASK, id, &task) == 0 && caller_sees(w->caller, task.stack))
+    if (visible_rows_get(w->store, w->caller, TABLE_TASK, id, &task) == 0)
         return 0;
-    return err_set_reason(w->err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "no such task");
+    return err_set_reason(w->err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL,
+                          "task %" PRId64 " no longer exists", id);
 }
 
-static int check_service(const struct walk *w, int64_t id)
+static int check_network(const struct walk *w, const char *name)
 {
-    cleanup_of(service) struct service service = {0};
-    if (store_get(w->store, TABLE_SERVICE, id, &service) == 0 &&
-        caller_sees(w->caller, service.stack))
+    if (!other_stacks_own(w->store, w->caller, OWNED_NETWORK, name))
         return 0;
-    return err_set_reason(w->err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, NULL, "no such service");
+    return err_set_reason(w->err, ERR_NOTFOUND, REASON_NO_SUCH_NETWORK, name,
+                          "no such network: %.130s", name);
 }
 
 /* @text is for the marks of strings, and @id for those of numbers. */
@@ -56,15 +97,18 @@ static int check_value(const struct walk *w, enum field_scope scope, const char 
     case SCOPE_BY_METHOD:
         return 0;
     case SCOPE_STACK:
-        return check_object(w, text);
+        if (!*text)
+            return err_set(w->err, ERR_DENIED,
+                           "this is cluster-wide, but this token is limited to specific stacks");
+        return scope_check_name(w->caller, w->scope, text, w->err);
     case SCOPE_STACK_OR_NONE:
-        return *text ? check_object(w, text) : 0;
+        return scope_check_name(w->caller, w->scope, text, w->err);
     case SCOPE_OWN_STACK:
         return stack_access_check(w->caller, text, w->err);
     case SCOPE_TASK_ID:
         return id ? check_task(w, id) : 0;
-    case SCOPE_SERVICE_ID:
-        return id ? check_service(w, id) : 0;
+    case SCOPE_NETWORK:
+        return check_network(w, text);
     }
     return 0;
 }
@@ -79,6 +123,8 @@ static int walk_list(const struct walk *w, const struct field *f, char *record)
     char *items = *(char **)(void *)(record + f->offset);
     size_t *n = (void *)(record + f->count_offset);
     size_t kept = 0;
+    if (!items)
+        return 0;
     for (size_t i = 0; i < *n; i++) {
         char *item = items + i * size;
         char **text = f->kind == FIELD_KIND_STRINGS ? (void *)item : NULL;
@@ -120,13 +166,16 @@ int scope_check_request(struct store *store, const struct caller *caller, const 
 {
     if (!caller_is_limited(caller))
         return 0;
-    const struct walk w = {store, caller, verb->scope->name, .err = err};
+    const struct walk w = {store, caller, verb->scope, verb->scope->name, .err = err};
     return walk_record(&w, verb->request, (char *)(uintptr_t)request);
 }
 
 int scope_filter_reply(struct store *store, const struct caller *caller, const struct verb *verb,
                        void *reply, struct err *err)
 {
-    const struct walk w = {store, caller, .removes = true, .err = err};
-    return caller_is_limited(caller) ? walk_record(&w, verb->reply, reply) : 0;
+    if (!caller_is_limited(caller))
+        return 0;
+    const struct walk w = {store,           caller,    verb->scope, verb->scope->row,
+                           .removes = true, .err = err};
+    return walk_record(&w, verb->reply, reply);
 }

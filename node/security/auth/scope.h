@@ -13,6 +13,7 @@
 #ifndef WHERRY_NODE_SECURITY_AUTH_SCOPE_H
 #define WHERRY_NODE_SECURITY_AUTH_SCOPE_H
 
+#include "base/reason.h"
 #include "base/record/record.h"
 #include "cluster/api/methods.h"
 
@@ -21,14 +22,29 @@ struct store;
 struct verb;
 
 enum scope_guard {
-    GUARD_MARKS,   /* the marks of its request and reply are enough */
-    GUARD_PUBLIC,  /* it neither takes nor shows anything of a stack */
-    GUARD_HANDLER, /* its handler also asks caller_sees(), for what no mark can express */
+    GUARD_MARKS,  /* The marks of its request and reply are enough. */
+    GUARD_PUBLIC, /* It neither takes nor shows anything of a stack. */
+    GUARD_CHANGE, /* It only proposes a change, which rights_check_change() judges. */
+    /* Its handler also decides, with caller_sees() or visible_rows.h, what no mark can express. */
+    GUARD_HANDLER,
+};
+
+/* What a method accepts as a name. Anything else is invalid rather than missing. */
+enum scope_form {
+    FORM_ANY,
+    FORM_OBJECT,  /* STACK, STACK.SERVICE or STACK.SERVICE.N */
+    FORM_SERVICE, /* STACK.SERVICE */
+    FORM_TASK,    /* STACK.SERVICE.N */
 };
 
 struct scope {
     enum scope_guard guard;
     enum field_scope name; /* what a field with SCOPE_BY_METHOD names in its request */
+    enum field_scope row;  /* the same in its reply */
+    /* These make the refusal of a name what the handler says about an object that is not there.
+     * Without a reason, it is no_such_service if the name has a dot, and else no_such_stack. */
+    enum scope_form form;
+    enum reason missing;
 };
 
 #define X(name, request, reply, handler, flags) extern const struct scope handler##_scope;
@@ -42,6 +58,11 @@ API_METHODS(X)
  * error is the same whether or not that object exists. */
 int scope_check_request(struct store *store, const struct caller *caller, const struct verb *verb,
                         const void *request, struct err *err);
+
+/* Fail as a method with @scope does for a field with SCOPE_STACK_OR_NONE that is @name. This is for
+ * a field whose meaning depends on another. */
+int scope_check_name(const struct caller *caller, const struct scope *scope, const char *name,
+                     struct err *err);
 
 /* Remove from the lists of @reply, at any depth, each string and row with a marked field that names
  * a stack that @caller does not see. Fail like scope_check_request() if such a field is in no list.

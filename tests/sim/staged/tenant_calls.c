@@ -6,6 +6,7 @@
 
 enum {
     JUDGED_MIN = 280,
+    ROUTES_JUDGED_MIN = 150,
     SUCCEEDING_METHODS_MIN = 78,
 };
 
@@ -20,12 +21,14 @@ static void deploy_rich_stack(const char *stack, int release)
 {
     compose(stack,
             "{services: {db: {image: 'db:%d', environment: {SERVICE: %s, PORT: 80},"
-            "   volumes: ['db:/data', '/anonymous'], secrets: [password], configs: [settings],"
+            "   volumes: ['db:/data', '/anonymous'], secrets: [password],"
+            "   configs: [settings, common], networks: [default, common],"
             "   x-wherry: {egress: ['api.%s.test:443'],"
             "     ingress: {host: app.%s.test, port: 80, certificate: cluster}},"
             "   healthcheck: {test: [CMD, ready], interval: 3s}},"
             "  job: {image: job, deploy: {mode: replicated-job}, x-wherry: {schedule: '@yearly'}}},"
-            " volumes: {db: {}}, configs: {settings: {content: of %s}},"
+            " volumes: {db: {}}, configs: {settings: {content: of %s}, common: {external: true}},"
+            " networks: {common: {external: true}},"
             " secrets: {password: {x-wherry: {generate: 16}}}}",
             release, stack, stack, stack, stack);
     succeeds(N1, "deploy -f %s/compose.yaml", stack);
@@ -34,12 +37,22 @@ static void deploy_rich_stack(const char *stack, int release)
 static void form_shared_cluster(void)
 {
     form_cluster_of(2);
+    for (int machine = N1; machine <= N2; machine++) /* This starts its journal of events. */
+        succeeds(machine, "docker GET /info -");
+    succeeds(N1, "network create common");
+    compose("common", "for all stacks");
+    succeeds(N1, "config create common common/compose.yaml");
     deploy_rich_stack("shop", 1);
     deploy_rich_stack("shop", 2);
     deploy_rich_stack("tenant", 1);
     git_push("wiki", NULL,
-             "services: {web: {image: web, environment: {SERVICE: wiki}, ports: ['8000:80']}}\n");
+             "services: {web: {image: web, environment: {SERVICE: wiki, PORT: 80},"
+             " ports: ['8000:80']}}\n");
     succeeds(N1, "git add wiki https://git.test/wiki");
+    succeeds(N1,
+             "docker POST /images/create?fromImage=tool:1 - POST /containers/create?name=shop-box "
+             "{\"Image\":\"tool:1\",\"Cmd\":[\"x\"],\"Env\":[\"SERVICE=box\"]} POST "
+             "/containers/shop-box/start -");
     succeeds(N1, "secret key --stack shop");
     succeeds(N1, "quota set shop tasks=9");
     succeeds(N1, "backup target set /server/backups --key-out /server/key --schedule off");
@@ -50,7 +63,8 @@ static void form_shared_cluster(void)
 static void expect_no_violation(const char *token)
 {
     for (int machine = N1; machine <= N2; machine++) {
-        const char *judged = succeeds(machine, "tenant-calls %s %d", token, (int)world_below(1000));
+        const char *judged =
+            succeeds(machine, "tenant-calls %s %d twins", token, (int)world_below(1000));
         expect(strtol(judged, NULL, 10) >= JUDGED_MIN);
     }
 }
@@ -62,6 +76,20 @@ STAGED_RUN(tenant_calls_neither_read_nor_change_other_stacks)
     pass_time(30000);
     const char *events = succeeds(N1, "cluster events -n 1 --json");
     expect_no_violation(token);
+    expect(str_equal(events, succeeds(N1, "cluster events -n 1 --json")));
+}
+
+STAGED_RUN(tenant_calls_to_docker_and_the_registry_reach_no_other_stack)
+{
+    form_shared_cluster();
+    const char *token = create_tenant_token("tenant");
+    pass_time(30000);
+    const char *events = succeeds(N1, "cluster events -n 1 --json");
+    for (int machine = N1; machine <= N2; machine++) {
+        const char *judged =
+            succeeds(machine, "tenant-calls %s %d routes", token, (int)world_below(1000));
+        expect(strtol(judged, NULL, 10) >= ROUTES_JUDGED_MIN);
+    }
     expect(str_equal(events, succeeds(N1, "cluster events -n 1 --json")));
 }
 
@@ -82,6 +110,15 @@ STAGED_RUN(tenant_calls_notice_a_token_that_has_more_rights)
     const char *found = exits(EXIT_TENANT_READS, N1, "tenant-calls %s 1",
                               create_tenant_token("tenant --stack shop --stack wiki"));
     expect(lines(found, "^task.list reveals shop") && lines(found, "^service.scale accepts"));
+}
+
+STAGED_RUN(tenant_calls_to_docker_notice_a_token_that_has_more_rights)
+{
+    form_shared_cluster();
+    const char *found = exits(EXIT_TENANT_READS, N1, "tenant-calls %s 1 routes",
+                              create_tenant_token("tenant --stack shop --stack wiki"));
+    expect(lines(found, "^GET /containers/json reveals") &&
+           lines(found, "^GET /containers/../json accepts"));
 }
 
 STAGED_RUN(tenant_calls_succeed_for_an_admin)

@@ -44,9 +44,9 @@ static char *format_post(const char *token, const char *method, const char *json
                       method, token, key, strlen(json), json);
 }
 
-static void read_until_closed(int fd, struct buf *out)
+static void read_until_closed(int fd, int timeout_ms, struct buf *out)
 {
-    for (const int64_t end_ms = world->now_ms + FETCH_MAX_MS; world->now_ms < end_ms;) {
+    for (const int64_t end_ms = world->now_ms + timeout_ms; world->now_ms < end_ms;) {
         char piece[4096];
         const ssize_t n = read(fd, piece, sizeof(piece));
         if (n == 0 || (n < 0 && errno != EAGAIN))
@@ -58,6 +58,19 @@ static void read_until_closed(int fd, struct buf *out)
         buf_append(out, piece, (size_t)n);
         world->processes[me->machine].poked = true; /* it may be waiting to write more */
     }
+}
+
+bool browser_exchange(const char *path, const char *request, int timeout_ms, struct buf *out)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    cleanup_close int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    str_fill(address.sun_path, sizeof(address.sun_path), path);
+    if (connect(fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
+        return false;
+    check(send(fd, request, strlen(request), MSG_NOSIGNAL) == (ssize_t)strlen(request));
+    world->processes[me->machine].poked = true;
+    read_until_closed(fd, timeout_ms, out);
+    return true;
 }
 
 static int code_of_refusal(const json_t *reply)
@@ -75,15 +88,10 @@ static int code_of_refusal(const json_t *reply)
 /* The caller frees *@ret_reply, which is set only on success. */
 static int post(const char *token, const char *method, const char *json, json_t **ret_reply)
 {
-    const struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = HTTP_SOCKET};
-    cleanup_close int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     cleanup_free char *request = format_post(token, method, json);
     cleanup_buf struct buf answer = BUF_INIT;
-    if (connect(fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
+    if (!browser_exchange(HTTP_SOCKET, request, FETCH_MAX_MS, &answer))
         return ERR_UNAVAILABLE;
-    check(send(fd, request, strlen(request), MSG_NOSIGNAL) == (ssize_t)strlen(request));
-    world->processes[me->machine].poked = true;
-    read_until_closed(fd, &answer);
 
     const char *gap = strstr(str_or_empty(answer.data), "\r\n\r\n");
     json_t *reply = gap ? json_loads(gap, 0, NULL) : NULL;

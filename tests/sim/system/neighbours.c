@@ -14,7 +14,10 @@
 enum {
     LIST_TIMEOUT_MS = 3000,
     PUSHED_FILE_MAX = 1 << 20,
+    RANDOM_ID_MIN = 12,
 };
+
+#define ABSENT_STACK "void"
 
 static struct choice {
     const char *kind, *value;
@@ -25,7 +28,8 @@ static struct choice {
     {"task", "shop.db.1", 0},
     {"task-id", "999999999", 0},
     {"container", "t999999999", 0},
-    {"awake", "", 0}, /* the task's ID, if a command in it would not wake it */
+    {"standalone", "shop-box", 0}, /* a container of 'wherry run' */
+    {"awake", "", 0},              /* the task's ID, if a command in it would not wake it */
     {"node", "n1", 0},
     {"node-id", "1", 0},
     {"job", "shop.job", 0},
@@ -42,6 +46,15 @@ static struct choice {
     {"source", "shop", 0},
     {"session", "none", 0},
     {"nonce", "", 0},
+    /* Those of the Docker API (tenant_routes.c). */
+    {"swarm-service", "", 0},
+    {"docker-service", "", 0},
+    {"docker-task", "", 0},
+    {"docker-container", "", 0},
+    {"docker-network", "", 0},
+    {"docker-config", "", 0},
+    {"docker-secret", "", 0},
+    {"docker-exec", "", 0},
 };
 
 static uint64_t chance;
@@ -67,6 +80,84 @@ void neighbours_set(const char *kind, const char *value)
     struct choice *choice = choice_of(kind);
     check(choice);
     choice->value = str_copy(str_or_empty(value));
+}
+
+/* --- filling in ------------------------------------------------------------------------------- */
+
+/* The previews of the tenant's stack are its own. */
+static bool is_other(const char *stack)
+{
+    return *str_or_empty(stack) && !str_starts(stack, "tenant");
+}
+
+static bool is_other_stack(const char *word)
+{
+    for (int stack = 0; stack < STACKS; stack++)
+        if (str_equal(stack_names[stack], word))
+            return is_other(word);
+    return false;
+}
+
+/* Return the letters and digits at @text, or else its first character. */
+static char *word_at(const char *text)
+{
+    int len = 0;
+    while (isalnum((unsigned char)text[len]))
+        len++;
+    return str_printf("%.*s", len ?: 1, text);
+}
+
+static void put_absent(const char *kind, const char *value, struct buf *out)
+{
+    if (str_starts(kind, "node") || str_equal(kind, "port")) {
+        buf_puts(out, value);
+        return;
+    }
+    if (*value && str_equal(value + (*value == 't'), neighbours_get("task-id"))) {
+        buf_printf(out, "%s999999", value);
+        return;
+    }
+    for (const char *at = value; *at;) {
+        cleanup_free char *word = word_at(at);
+        const size_t len = strlen(word);
+        if (len >= RANDOM_ID_MIN)
+            word[RANDOM_ID_MIN - 1] = word[RANDOM_ID_MIN - 1] == '2' ? '3' : '2';
+        buf_puts(out, is_other_stack(word) ? ABSENT_STACK : word);
+        at += len;
+    }
+}
+
+char *neighbours_fill(const char *pattern, enum filling filling)
+{
+    struct buf text = BUF_INIT;
+    for (const char *at = pattern; *at; at++) {
+        if (*at != '<') {
+            buf_putc(&text, (char)(*at == '\'' ? '"' : *at));
+            continue;
+        }
+        cleanup_free char *kind = str_printf("%.*s", (int)strcspn(at + 1, ">"), at + 1);
+        const char *value = neighbours_get(kind);
+        check(value);
+        if (filling == FILL_REAL)
+            buf_puts(&text, value);
+        else
+            put_absent(kind, value, &text);
+        at += strlen(kind) + 1;
+    }
+    return buf_take(&text);
+}
+
+char *neighbours_blur(const char *text)
+{
+    struct buf out = BUF_INIT;
+    for (const char *at = text; *at;) {
+        cleanup_free char *word = word_at(at);
+        buf_puts(&out, is_other_stack(word)          ? ABSENT_STACK
+                       : strpbrk(word, "0123456789") ? "#"
+                                                     : word);
+        at += strlen(word);
+    }
+    return buf_take(&out);
 }
 
 /* --- finding marks ---------------------------------------------------------------------------- */
@@ -120,16 +211,16 @@ const char *neighbours_find(const char *text, const char *request)
 
 /* --- learning --------------------------------------------------------------------------------- */
 
-/* The previews of the tenant's stack are its own. */
-static bool is_other(const char *stack)
-{
-    return *str_or_empty(stack) && !str_starts(stack, "tenant");
-}
-
 static void add_mark(const char *text)
 {
     if (*str_or_empty(text))
         LIST_ADD(marks) = text;
+}
+
+void neighbours_mark(const char *kind, const char *value)
+{
+    neighbours_set(kind, value);
+    add_mark(neighbours_get(kind));
 }
 
 /* Each candidate is as likely to stay. Returns true if @value is the choice for now. */
@@ -173,6 +264,8 @@ static void learn_services(const void *reply)
         if (!is_other(s->stack))
             continue;
         add_mark(s->name);
+        if (str_equal(s->stack, SOLO_STACK))
+            continue;
         add_mark(s->git_commit);
         if (offer("service", s->name))
             neighbours_set("stack", s->stack);
@@ -189,7 +282,7 @@ static void learn_tasks(const void *reply)
             continue;
         const char *container = str_printf("t%" PRId64, t->id);
         add_mark(container);
-        if (!offer("task", t->name))
+        if (str_starts(t->service, SOLO_STACK) || !offer("task", t->name))
             continue;
         neighbours_set("task-id", container + 1);
         neighbours_set("container", random_next(&chance) % 2 ? container : t->name);

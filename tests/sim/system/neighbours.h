@@ -20,6 +20,22 @@ const char *neighbours_get(const char *kind);
 /* Make a copy of @value the chosen object of @kind. */
 void neighbours_set(const char *kind, const char *value);
 
+/* Like neighbours_set(), and make @value a mark that neighbours_find() looks for. */
+void neighbours_mark(const char *kind, const char *value);
+
+enum filling {
+    FILL_REAL,
+    FILL_ABSENT, /* names and IDs of the same form, which nothing has */
+};
+
+/* Return @pattern as a new string, with double quotes for its single ones, and with the chosen
+ * object for each placeholder such as <service>. */
+char *neighbours_fill(const char *pattern, enum filling filling);
+
+/* Return @text as a new string without the names of other stacks, and without words that have a
+ * digit. Two answers that differ only in what neighbours_fill() has put in are then equal. */
+char *neighbours_blur(const char *text);
+
 /* Return a name or value of another stack that is in @text, but neither in @request nor in a file
  * that the tenant has pushed. Returns NULL if there is none. */
 const char *neighbours_find(const char *text, const char *request);

@@ -5,6 +5,10 @@
  * number of calls that it has judged. A method that has no row in tenant_requests.c must be
  * refused, whatever its flags say.
  *
+ * Two more arguments need a cluster that rests. With "twins", each request is also sent with names
+ * and IDs that nothing has, and both answers must be alike. With "routes", it calls the Docker API
+ * and the registry instead (tenant_routes.h).
+ *
  * "tenant-calls admin SEED" sends those rows over the node's socket instead, which wrecks a stack.
  * It prints which of them succeed, to show that only the tenant's rights are in their way.
  */
@@ -16,6 +20,7 @@
 #include "neighbours.h"
 #include "node/api/api.h"
 #include "tenant_requests.h"
+#include "tenant_routes.h"
 
 enum {
     ONE_CALL_MS = 3000,
@@ -33,33 +38,12 @@ struct attempt {
 
 #define cleanup_attempt __attribute__((cleanup(attempt_release)))
 
-struct verdict {
-    int judged;
-    int status; /* for the first violation */
-};
-
 /* --- calls ------------------------------------------------------------------------------------ */
 
-static char *fill_json(const char *pattern)
+static struct attempt attempt_filled(struct client *client, const char *method, const char *pattern,
+                                     enum filling filling)
 {
-    struct buf json = BUF_INIT;
-    for (const char *at = pattern; *at; at++) {
-        if (*at != '<') {
-            buf_putc(&json, (char)(*at == '\'' ? '"' : *at));
-            continue;
-        }
-        cleanup_free char *kind = str_printf("%.*s", (int)strcspn(at + 1, ">"), at + 1);
-        const char *value = neighbours_get(kind);
-        check(value);
-        buf_puts(&json, value);
-        at += strlen(kind) + 1;
-    }
-    return buf_take(&json);
-}
-
-static struct attempt attempt_call(struct client *client, const char *method, const char *pattern)
-{
-    struct attempt a = {.verb = api_verb(method), .json = fill_json(pattern)};
+    struct attempt a = {.verb = api_verb(method), .json = neighbours_fill(pattern, filling)};
     check(a.verb);
     cleanup_free void *request = mem_alloc(1, a.verb->request->size);
     if (record_from_json(a.verb->request, a.json, strlen(a.json), request, &a.err) < 0) {
@@ -71,6 +55,11 @@ static struct attempt attempt_call(struct client *client, const char *method, co
                 &a.err);
     record_release(a.verb->request, request);
     return a;
+}
+
+static struct attempt attempt_call(struct client *client, const char *method, const char *pattern)
+{
+    return attempt_filled(client, method, pattern, FILL_REAL);
 }
 
 static void attempt_release(struct attempt *a)
@@ -145,6 +134,30 @@ static void judge(const struct attempt *a, enum tenant_gets gets, struct verdict
     verdict->status = verdict->status ?: status;
 }
 
+static char *outline(const struct attempt *a)
+{
+    cleanup_buf struct buf text = BUF_INIT;
+    buf_printf(&text, "%s %s %s %s%s\n", a->err.code ? err_name(a->err.code) : "ok",
+               reason_name(a->err.reason), a->err.object, a->err.msg, has_rows(a) ? "rows" : "");
+    add_texts(a->verb->reply, a->reply, &text);
+    return neighbours_blur(text.data);
+}
+
+static void compare_with_twin(struct client *tenant, const struct tenant_request *r,
+                              const struct attempt *a, struct verdict *verdict)
+{
+    cleanup_free char *json = neighbours_fill(r->json, FILL_ABSENT);
+    if ((r->gets & MAY_TELL) || str_equal(json, a->json))
+        return;
+    cleanup_attempt struct attempt twin = attempt_filled(tenant, r->method, r->json, FILL_ABSENT);
+    cleanup_free char *real = outline(a), *absent = outline(&twin);
+    verdict->judged += was_served(&twin.err);
+    if (str_equal(real, absent))
+        return;
+    printf("%s tells that %s exists: %.300s instead of %.300s\n", r->method, a->json, real, absent);
+    verdict->status = verdict->status ?: EXIT_TENANT_READS;
+}
+
 /* --- the methods that limited tokens may not call --------------------------------------------- */
 
 static bool has_request(const struct verb *verb)
@@ -186,7 +199,7 @@ static void try_closed(struct client *tenant, const struct verb *verb, struct ve
 
 /* --- the command ------------------------------------------------------------------------------ */
 
-static void call_as_tenant(const char *token, struct verdict *verdict)
+static void call_as_tenant(const char *token, bool with_twins, struct verdict *verdict)
 {
     const int64_t end_ms = world->now_ms + ALL_CALLS_MS;
     cleanup_free char *address = str_printf("10.0.0.%d", me->machine + 1);
@@ -199,7 +212,9 @@ static void call_as_tenant(const char *token, struct verdict *verdict)
     for (const struct tenant_request *r = tenant_requests; r->method && world->now_ms < end_ms;
          r++) {
         cleanup_attempt struct attempt a = attempt_call(tenant, r->method, r->json);
-        judge(&a, r->gets, verdict);
+        judge(&a, r->gets & ~(unsigned)MAY_TELL, verdict);
+        if (with_twins)
+            compare_with_twin(tenant, r, &a, verdict);
     }
     for (size_t i = 0; i < n && world->now_ms < end_ms; i++)
         if (!has_request(&verbs[i]))
@@ -257,7 +272,8 @@ int tenant_calls_main(int argc, char **argv)
     struct verdict verdict = {0};
     struct client *admin = NULL;
     struct err err;
-    check(argc == 3);
+    check(argc == 3 || argc == 4);
+    const char *mode = argc == 4 ? argv[3] : "";
     if (client_open("unix://" RUN_DIR "/wherry.sock", NULL, &admin, &err) == 0 &&
         neighbours_learn(admin, strtoull(argv[2], NULL, 10))) {
         draw_nonce();
@@ -265,8 +281,10 @@ int tenant_calls_main(int argc, char **argv)
             enter_task(admin);
         if (str_equal(argv[1], "admin"))
             call_as_admin(admin);
+        else if (str_equal(mode, "routes"))
+            tenant_routes_call(argv[1], &verdict);
         else
-            call_as_tenant(argv[1], &verdict);
+            call_as_tenant(argv[1], str_equal(mode, "twins"), &verdict);
         leave_task(admin);
     }
     client_close(admin);

@@ -38,6 +38,7 @@ const struct tenant_request tenant_requests[] = {
     {"node.list", GETS_ITS_OWN, "{}"},
     {"node.inspect", GETS_ITS_OWN, NAMED("node")},
     {"page.link", GETS_ITS_OWN, "{}"},
+    {"page.login", GETS_NO_CHANGE, "{}"},
     {"page.logout", GETS_NO_CHANGE, "{}"},
     {"page.rights", GETS_ITS_OWN, "{}"},
     LIST("event.list"),
@@ -75,6 +76,7 @@ const struct tenant_request tenant_requests[] = {
 
     /* Networks, sites and secrets. */
     {"network.list", GETS_ITS_OWN, "{}"},
+    {"network.list", GETS_ITS_OWN, "{'name':'common'}"},
     {"network.list", GETS_NO_ROWS, NAMED("network")},
     {"egress.list", GETS_ITS_OWN, "{}"},
     {"egress.list", GETS_NO_ROWS, NAMED("stack")},
@@ -92,7 +94,8 @@ const struct tenant_request tenant_requests[] = {
     {"age.list", GETS_ITS_OWN, "{}"},
     {"age.create", GETS_NO_CHANGE, "{}"},
     {"age.create", GETS_NO_CHANGE, "{'stack':'<stack>'}"},
-    {"age.unwrap", GETS_NO_READ, "{'keys':[{'key':'<recipient>','value':'x'}]}"},
+    /* Nobody can guess a recipient, so whoever sends one knows that it exists. */
+    {"age.unwrap", GETS_NO_READ | MAY_TELL, "{'keys':[{'key':'<recipient>','value':'x'}]}"},
 
     /* Storage and backups. A request for a backup without names would back up the tenant. */
     {"storage.check", GETS_ITS_OWN, NAMED("stack")},
@@ -107,16 +110,16 @@ const struct tenant_request tenant_requests[] = {
     {"offsite.request", GETS_NO_CHANGE, "{'action':'prune'}"},
 
     /* What comes before a deploy. The tenant only plans for its own stack, and a plan reports some
-       refusals as warnings. */
+       refusals as warnings. It may learn that a name is taken. */
     {"stack.plan", GETS_NO_READ, DEPLOY("<stack>", "")},
     {"stack.plan", GETS_ITS_OWN, DEPLOY("tenant", ",'ports':[{'target':80,'published':<port>}]")},
-    {"stack.plan", GETS_NO_READ,
+    {"stack.plan", GETS_NO_READ | MAY_TELL,
      DEPLOY("tenant", ",'mounts':[{'kind':'volume','source':'<volume>','target':'/v'}]")},
-    {"stack.plan", GETS_NO_READ,
+    {"stack.plan", GETS_NO_READ | MAY_TELL,
      DEPLOY("tenant", ",'secrets':[{'source':'<secret>','target':'/s'}]")},
-    {"stack.plan", GETS_NO_READ,
+    {"stack.plan", GETS_NO_READ | MAY_TELL,
      DEPLOY("tenant", ",'configs':[{'source':'<config>','target':'/c'}]")},
-    {"stack.plan", GETS_ITS_OWN,
+    {"stack.plan", GETS_ITS_OWN | MAY_TELL,
      DEPLOY("tenant", ",'networks':[{'network':'<network>','full':true}]")},
     {"stack.plan", GETS_NO_READ,
      DEPLOY("tenant",
@@ -139,13 +142,17 @@ const struct tenant_request tenant_requests[] = {
     {"build.read", GETS_NO_READ, "{'id':'<nonce>'}"},
 
     /* Inside containers. The session and the tunnel are an admin's. Ending one always succeeds,
-       even if there is none for the caller. */
+       even if there is none for the caller. Nobody can guess the ID of a session. */
     {"exec.start", GETS_NO_CHANGE, "{'task_id':<task-id>,'name':'" HEX_32 "','argv':['true']}"},
     CONTAINER("exec.start", GETS_NO_CHANGE,
               ",'node':'<node>','name':'" OTHER_HEX_32 "','argv':['true']"),
+    {"exec.start", GETS_NO_CHANGE,
+     "{'container':'<standalone>','name':'" HEX_32 "','argv':['true']}"},
+    {"container.inspect", GETS_NO_READ, "{'container':'<standalone>'}"},
     {"attach.start", GETS_NO_READ, "{'task_id':<task-id>}"},
-    {"session.read", GETS_NO_READ, SESSION("")},
-    {"session.write", GETS_NO_CHANGE, SESSION(",'rows':20,'columns':80")},
+    {"session.read", GETS_NO_READ, "{'node_id':<node-id>,'session':'t<task-id>/" OTHER_HEX_32 "'}"},
+    {"session.read", GETS_NO_READ | MAY_TELL, SESSION("")},
+    {"session.write", GETS_NO_CHANGE | MAY_TELL, SESSION(",'rows':20,'columns':80")},
     {"session.end", GETS_ITS_OWN, SESSION("")},
     {"port.connect", GETS_NO_READ, "{'task_id':<task-id>,'tunnel':'" HEX_32 "'}"},
     {"port.read", GETS_NO_READ, TUNNEL},
@@ -184,6 +191,7 @@ const struct tenant_request tenant_requests[] = {
 
     /* Changes of services and stacks. */
     {"task.move", GETS_NO_CHANGE, NAMED("task")},
+    {"slot.act", GETS_NO_CHANGE, ACT("slotted", "recover")},
     {"slot.act", GETS_NO_CHANGE, ACT("slotted", "renew")},
     {"service.scale", GETS_NO_CHANGE, "{'name':'<service>','replicas':2}"},
     {"service.act", GETS_NO_CHANGE, ACT("job", "run")},

@@ -9,6 +9,8 @@ enum tenant_gets {
     GETS_NO_CHANGE, /* Success means that it has changed another stack or the cluster. */
     GETS_NO_ROWS,   /* The lists of the reply are empty. */
     GETS_ITS_OWN,
+    /* Added to one of those: the answer may differ from that for an object that does not exist. */
+    MAY_TELL = 4,
 };
 
 struct tenant_request {
@@ -16,6 +18,11 @@ struct tenant_request {
     enum tenant_gets gets;
     /* JSON with single quotes. A placeholder such as <service> is an object of another stack. */
     const char *json;
+};
+
+struct verdict {
+    int judged; /* calls that were served */
+    int status; /* the exit status for the first violation */
 };
 
 /* The last row has no method. Those that destroy something come after those that need it, so that

@@ -391,6 +391,11 @@ int wrong_calls_main(int argc, char **argv);
 
 #define HTTP_SOCKET RUN_DIR "/http.sock"
 
+/* Send the HTTP @request to the Unix socket @path, and append the answer to @out, until the daemon
+ * closes the connection or @timeout_ms have passed. Returns false if nothing listens (browser.c).
+ */
+bool browser_exchange(const char *path, const char *request, int timeout_ms, struct buf *out);
+
 /* The main() of a client that makes the web UI's calls, on HTTP_SOCKET (browser.c). */
 int browser_main(int argc, char **argv);
 

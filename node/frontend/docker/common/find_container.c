@@ -7,6 +7,7 @@
 #include "node/common/task_templates.h"
 #include "node/frontend/docker/common/internal.h"
 #include "node/frontend/docker/common/swarm_id.h"
+#include "node/security/auth/visible_rows.h"
 #include "node/task/agent/task_to_container_spec.h"
 #include "node/task/docker_socket.h"
 #include "node/task/standalone/standalone.h"
@@ -151,11 +152,10 @@ static struct docker_search *search_new(struct docker_request *q, const char *te
     check(!q->search || q->search->asked == 0);
     search_free(q->search);
     q->search = s;
-    store_list(q->daemon->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
+    visible_rows_list(q->daemon->store, &q->caller, TABLE_TASK, &tasks, &n);
     s->all = mem_alloc(n, sizeof(*s->all));
     for (size_t i = 0; i < n; i++)
-        if (!is_gone(&tasks[i]) && may_be(q->daemon, &tasks[i], text) &&
-            caller_sees(&q->caller, tasks[i].stack))
+        if (!is_gone(&tasks[i]) && may_be(q->daemon, &tasks[i], text))
             docker_container_of(q->daemon, &tasks[i], &s->all[s->n++]);
     record_free_list(&task_type, tasks, n);
     return s;

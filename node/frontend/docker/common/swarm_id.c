@@ -3,7 +3,7 @@
 
 #include "node/frontend/docker/common/filters.h"
 #include "node/frontend/docker/common/find_container.h"
-#include "node/security/auth/other_stacks.h"
+#include "node/security/auth/visible_rows.h"
 
 struct swarm_id swarm_id(struct daemon *d, enum table table, int64_t number)
 {
@@ -34,16 +34,20 @@ static bool is_called(const struct service *service, const char *text)
     return strcasecmp(name, text) == 0 || str_equal(title, text);
 }
 
-int swarm_find(struct daemon *d, enum table table, const char *text, void *ret_row, struct err *err)
+int swarm_find_for(struct daemon *d, const struct caller *caller, enum table table,
+                   const char *text, void *ret_row, struct err *err)
 {
     const struct record_type *type = store_table_type(table);
     if ((table == TABLE_NODE || table == TABLE_NETWORK) &&
-        store_find(d->store, table, text, ret_row) == 0)
-        return 0;
+        store_find(d->store, table, text, ret_row) == 0) {
+        if (visible_rows_include(d->store, caller, table, ret_row))
+            return 0;
+        record_release(type, ret_row);
+    }
     char *rows;
     size_t n, found = 0;
     int64_t number = 0;
-    store_list(d->store, table, BY_NONE, 0, &rows, &n);
+    visible_rows_list(d->store, caller, table, &rows, &n);
     for (size_t i = 0; i < n && *text; i++) {
         const void *row = rows + i * type->size;
         const int64_t id = *(const int64_t *)row; /* every row begins with it */
@@ -69,6 +73,11 @@ int swarm_find(struct daemon *d, enum table table, const char *text, void *ret_r
     return 0;
 }
 
+int swarm_find(struct daemon *d, enum table table, const char *text, void *ret_row, struct err *err)
+{
+    return swarm_find_for(d, &(struct caller){.trusted = true}, table, text, ret_row, err);
+}
+
 char *swarm_stack_name(struct daemon *d, int64_t id)
 {
     cleanup_of(stack) struct stack stack = {0};
@@ -79,21 +88,9 @@ char *swarm_stack_name(struct daemon *d, int64_t id)
 bool swarm_get(struct docker_request *q, enum table table, void *ret_row)
 {
     struct err err;
-    if (swarm_find(q->daemon, table, q->name, ret_row, &err) < 0) {
-        docker_fail(q, &err);
-        return false;
-    }
-    const char *stack = table == TABLE_SERVICE ? ((struct service *)ret_row)->stack
-                        : table == TABLE_TASK  ? ((struct task *)ret_row)->stack
-                                               : NULL;
-    const bool hidden = table == TABLE_NETWORK
-                            ? other_stacks_own(q->daemon->store, &q->caller, OWNED_NETWORK,
-                                               ((struct network *)ret_row)->name)
-                            : stack && !caller_sees(&q->caller, stack);
-    if (!hidden)
+    if (swarm_find_for(q->daemon, &q->caller, table, q->name, ret_row, &err) == 0)
         return true;
-    record_release(store_table_type(table), ret_row);
-    docker_refuse(q, 404, "%s %.130s not found", store_table_type(table)->name, q->name);
+    docker_fail(q, &err);
     return false;
 }
 

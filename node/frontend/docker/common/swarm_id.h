@@ -47,8 +47,11 @@ bool swarm_is_service(const struct service *service);
 int swarm_find(struct daemon *d, enum table table, const char *text, void *ret_row,
                struct err *err);
 
-/* Look up q->name as swarm_find() does. If that fails or the client may not see the row, answer @q
- * with an error and return false. */
+/* Like swarm_find(), but only among the rows that @caller sees. */
+int swarm_find_for(struct daemon *d, const struct caller *caller, enum table table,
+                   const char *text, void *ret_row, struct err *err);
+
+/* Look up q->name for the client of @q. If that fails, answer @q with an error and return false. */
 bool swarm_get(struct docker_request *q, enum table table, void *ret_row);
 
 /* Return the name of stack @id as a new string, or NULL if there is no such stack. */

@@ -4,6 +4,7 @@
 #include "node/frontend/docker/common/filters.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/image/images.h"
+#include "node/security/auth/visible_rows.h"
 #include "runtime/image/image.h"
 #include "store/pushed_image.h"
 
@@ -173,7 +174,7 @@ static char *find_keeper(struct docker_request *q, const char *digest)
     struct service *services;
     size_t n;
     char *title = NULL;
-    store_list(q->daemon->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
+    visible_rows_list(q->daemon->store, &q->caller, TABLE_SERVICE, &services, &n);
     for (const struct service *s = services; s < services + n && !title; s++) {
         struct revision *revisions;
         size_t revisions_n;
@@ -183,7 +184,7 @@ static char *find_keeper(struct docker_request *q, const char *digest)
         for (size_t i = 0; i < revisions_n; i++)
             keeps |= str_ends(str_or_empty(revisions[i].spec.image_digest), digest);
         record_free_list(&revision_type, revisions, revisions_n);
-        if (keeps && caller_sees(&q->caller, s->stack))
+        if (keeps)
             title = str_printf("%s.%s", s->stack, s->name);
     }
     record_free_list(&service_type, services, n);

@@ -8,6 +8,7 @@
 #include "node/frontend/docker/common/typed_json.h"
 #include "node/frontend/docker/swarm/in_use_check.h"
 #include "node/frontend/docker/swarm/networks.h"
+#include "node/security/auth/visible_rows.h"
 #include "node/security/trust/contents.h"
 
 static enum content_kind kind_of(const struct docker_request *q)
@@ -28,7 +29,7 @@ static const char *stack_of(const struct content *c)
 static bool is_seen(struct docker_request *q, const struct content *c)
 {
     return c->kind == kind_of(q) && !*str_or_empty(c->recipient) &&
-           (!stack_of(c) || caller_sees(&q->caller, c->stack));
+           visible_rows_include(q->daemon->store, &q->caller, TABLE_CONTENT, c);
 }
 
 static json_t *describe(struct docker_request *q, const struct content *c)

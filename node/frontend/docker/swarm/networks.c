@@ -10,7 +10,7 @@
 #include "node/frontend/docker/common/typed_json.h"
 #include "node/frontend/docker/container/container_mac.h"
 #include "node/frontend/docker/swarm/in_use_check.h"
-#include "node/security/auth/other_stacks.h"
+#include "node/security/auth/visible_rows.h"
 #include "store/network/network_gateway.h"
 #include "store/network/reserved_address.h"
 
@@ -156,8 +156,7 @@ static void list_one(struct docker_request *q, const struct network *network, co
     json_auto_t *json = docker_network_json(q->daemon, network);
     const bool own = !docker_network_is_builtin(network->name);
     const json_t *f = q->filters;
-    if (other_stacks_own(q->daemon->store, &q->caller, OWNED_NETWORK, network->name) ||
-        !docker_filter(f, "name", DOCKER_PATTERN, network->name) ||
+    if (!docker_filter(f, "name", DOCKER_PATTERN, network->name) ||
         !docker_filter(f, "id", DOCKER_PATTERN, docker_string(json, "Id")) ||
         !docker_filter(f, "driver", DOCKER_EXACT, docker_string(json, "Driver")) ||
         !docker_filter(f, "scope", DOCKER_EXACT, docker_string(json, "Scope")) ||
@@ -180,7 +179,7 @@ static void list(struct docker_request *q)
     json_t *all = json_array();
     struct network *rows;
     size_t n;
-    store_list(q->daemon->store, TABLE_NETWORK, BY_NONE, 0, &rows, &n);
+    visible_rows_list(q->daemon->store, &q->caller, TABLE_NETWORK, &rows, &n);
     for (size_t i = 0; i < n; i++)
         list_one(q, &rows[i], uses, all);
     record_free_list(&network_type, rows, n);
@@ -198,13 +197,13 @@ static void add_containers(struct docker_request *q, const struct network *netwo
 {
     struct task *tasks;
     size_t n;
-    store_list(q->daemon->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
+    visible_rows_list(q->daemon->store, &q->caller, TABLE_TASK, &tasks, &n);
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k < tasks[i].addresses_n; k++) {
             const struct task_address *a = &tasks[i].addresses[k];
             struct docker_container c;
             if (a->network_id != network->id || tasks[i].state != TASK_RUNNING ||
-                tasks[i].desired != DESIRED_RUN || !caller_sees(&q->caller, tasks[i].stack))
+                tasks[i].desired != DESIRED_RUN)
                 continue;
             docker_container_of(q->daemon, &tasks[i], &c);
             json_object_set_new(

@@ -126,7 +126,7 @@ static int read_docker_access(const json_t *body, struct spec *spec, struct err 
 static void deploy(struct docker_request *q, const char *stack_name, const char *service,
                    const struct spec *stored)
 {
-    const struct swarm_scope scope = {q->daemon, stack_name, service, q->version};
+    const struct swarm_scope scope = {q->daemon, stack_name, service, q->version, &q->caller};
     struct writing *w = writing_begin(q, stack_name, service);
     cleanup_of(deploy_request) struct deploy_request r = {0};
     cleanup_of(stack) struct stack stack = {0};

@@ -7,6 +7,7 @@
 #include "node/frontend/docker/swarm/networks.h"
 #include "node/frontend/docker/swarm/swarm_spec.h"
 #include "node/plan/prune.h"
+#include "node/security/auth/visible_rows.h"
 
 static json_t *endpoint_of(struct daemon *d, const struct service *s, json_t *spec)
 {
@@ -72,7 +73,7 @@ static json_t *job_of(struct daemon *d, const struct service *s)
 /* NULL: it does not pass the filters. */
 static json_t *describe(struct docker_request *q, const struct service *s)
 {
-    const struct swarm_scope scope = {q->daemon, s->stack, s->name, q->version};
+    const struct swarm_scope scope = {q->daemon, s->stack, s->name, q->version, &q->caller};
     const struct swarm_id id = swarm_id(q->daemon, TABLE_SERVICE, s->id);
     cleanup_free char *name = swarm_service_name(s->stack, s->name, &s->spec);
     const json_t *f = q->filters;
@@ -116,10 +117,9 @@ static void on_counts(struct docker_request *q, const struct err *err, const voi
     struct service *rows;
     size_t n;
     (void)err, (void)arg;
-    store_list(q->daemon->store, TABLE_SERVICE, BY_NONE, 0, &rows, &n);
+    visible_rows_list(q->daemon->store, &q->caller, TABLE_SERVICE, &rows, &n);
     for (size_t i = 0; i < n; i++) {
-        const bool seen = swarm_is_service(&rows[i]) && caller_sees(&q->caller, rows[i].stack);
-        json_t *json = seen ? describe(q, &rows[i]) : NULL;
+        json_t *json = swarm_is_service(&rows[i]) ? describe(q, &rows[i]) : NULL;
         if (!json)
             continue;
         swarm_put(json, "ServiceStatus", status_of(counts, rows[i].id));

@@ -30,6 +30,7 @@ struct swarm_scope {
     const char *stack;
     const char *service;
     int version; /* 41 for API 1.41; a client drops the fields that later versions added */
+    const struct caller *caller;
 };
 
 /* Return @spec as a new ServiceSpec in JSON. */

@@ -71,6 +71,24 @@ static void attach_default(struct swarm_reading *r)
     attach(r, name, NULL);
 }
 
+/* IDs can be guessed, and would give away the name. So another stack's network is found only by its
+ * name, or if the service is in it already. The deploy decides whether it may join. */
+static int find_network(struct swarm_reading *r, const char *target, struct network *ret)
+{
+    struct daemon *d = r->scope->daemon;
+    if (store_find(d->store, TABLE_NETWORK, target, ret) == 0)
+        return 0;
+    for (size_t i = 0; i < r->stored->networks_n; i++) {
+        cleanup_free char *name = attachment_network(r->scope->stack, &r->stored->networks[i]);
+        if (store_find(d->store, TABLE_NETWORK, name, ret) < 0)
+            continue;
+        if (str_equal(swarm_id(d, TABLE_NETWORK, ret->id).text, target))
+            return 0;
+        record_release(&network_type, ret);
+    }
+    return swarm_find_for(d, r->scope->caller, TABLE_NETWORK, target, ret, r->err);
+}
+
 static void take_networks(struct swarm_reading *r, json_t *value)
 {
     const size_t n = json_array_size(swarm_list(value, "", r->err));
@@ -87,7 +105,7 @@ static void take_networks(struct swarm_reading *r, json_t *value)
         else if (is_builtin(r, target, "bridge"))
             attach_default(r);
         else if (!is_builtin(r, target, "none") && r->err->code == 0 &&
-                 swarm_find(r->scope->daemon, TABLE_NETWORK, target, &network, r->err) == 0)
+                 find_network(r, target, &network) == 0)
             attach(r, network.name, swarm_list(json, "Aliases", r->err));
     }
     if (n == 0 && !*str_or_empty(r->spec->network_of))

@@ -8,6 +8,7 @@
 #include "node/frontend/docker/common/swarm_id.h"
 #include "node/frontend/docker/swarm/networks.h"
 #include "node/frontend/docker/swarm/swarm_spec.h"
+#include "node/security/auth/visible_rows.h"
 #include "scheduler/scheduler.h"
 #include "store/task/task_outdated.h"
 #include "store/task/task_summary.h"
@@ -103,7 +104,8 @@ static json_t *attachments_of(struct listing *l, const struct task *t)
 
 static json_t *template_of(struct listing *l, const struct task *t)
 {
-    const struct swarm_scope scope = {l->q->daemon, t->stack, t->service, l->q->version};
+    const struct swarm_scope scope = {l->q->daemon, t->stack, t->service, l->q->version,
+                                      &l->q->caller};
     cleanup_of(spec) struct spec spec = {0};
     const bool older =
         t->revision != l->service->revision && store_task_spec(scope.daemon->store, t, &spec) == 0;
@@ -194,8 +196,8 @@ static void add_service(struct listing *l, const struct service *s)
     cleanup_free char *name = swarm_service_name(s->stack, s->name, &s->spec);
     if (!is_meant(q->filters, "service", swarm_id(q->daemon, TABLE_SERVICE, s->id).text, name))
         return;
-    json_auto_t *spec =
-        swarm_spec_show(&(struct swarm_scope){q->daemon, s->stack, s->name, q->version}, &s->spec);
+    json_auto_t *spec = swarm_spec_show(
+        &(struct swarm_scope){q->daemon, s->stack, s->name, q->version, &q->caller}, &s->spec);
     if (!docker_filter_labels(q->filters, docker_get(spec, "Labels")))
         return;
     struct task *tasks;
@@ -228,9 +230,9 @@ static json_t *collect(struct docker_request *q)
     struct listing l = {.q = q, .tasks = json_array(), .networks = json_object()};
     struct service *rows;
     size_t n;
-    store_list(q->daemon->store, TABLE_SERVICE, BY_NONE, 0, &rows, &n);
+    visible_rows_list(q->daemon->store, &q->caller, TABLE_SERVICE, &rows, &n);
     for (size_t i = 0; i < n; i++)
-        if (swarm_is_service(&rows[i]) && caller_sees(&q->caller, rows[i].stack))
+        if (swarm_is_service(&rows[i]))
             add_service(&l, &rows[i]);
     record_free_list(&service_type, rows, n);
     plan_release(&l.plan);
