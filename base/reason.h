@@ -255,6 +255,10 @@ struct err;
     X(GIT_POLL_FAILED, "git_poll_failed")                                                          \
     X(GIT_DEPLOY_FAILED, "git_deploy_failed")                                                      \
     X(GIT_COMMIT_HELD, "git_commit_held")                                                          \
+    X(GIT_DEPLOY_QUEUED, "git_deploy_queued")                                                      \
+    X(GIT_DEPLOY_CANCELED, "git_deploy_canceled")                                                  \
+    X(BUILD_QUEUED, "build_queued")                                                                \
+    X(BUILD_RUNNING, "build_running")                                                              \
     X(GIT_AWAITS_IMAGE, "git_awaits_image")                                                        \
     X(GIT_ROLLED_BACK, "git_rolled_back")                                                          \
     X(GIT_DEPLOY_WARNINGS, "git_deploy_warnings")                                                  \

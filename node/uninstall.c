@@ -100,10 +100,11 @@ static void remove_containers_and_copies(struct undoing *u, struct runtime *rt)
 static bool run_dir_uses(const char *name)
 {
     static const char *const patterns[] = {
-        "adopt-*",         "build",   "containers", "copy-*",        "docker.sock",   "drbd",
-        "egress-answers*", "empty",   "exits",      "files",         "frozen*",       "ingress",
-        "joined-shm",      "lego",    "netns",      "oci",           "offsite-state", "probe-*",
-        "scratch",         "tried-*", "viewer",     "volume-mounts", "wherry.sock",   "wireguard"};
+        "adopt-*",     "build",   "build-[1-9]",     "containers",  "copy-*",
+        "docker.sock", "drbd",    "egress-answers*", "empty",       "exits",
+        "files",       "frozen*", "ingress",         "joined-shm",  "lego",
+        "netns",       "oci",     "offsite-state",   "probe-*",     "scratch",
+        "tried-*",     "viewer",  "volume-mounts",   "wherry.sock", "wireguard"};
     for (size_t i = 0; i < ARRAY_SIZE(patterns); i++)
         if (fnmatch(patterns[i], name, 0) == 0)
             return true;

@@ -54,6 +54,10 @@ struct process_io {
     struct buf *errors;   /* the same as @out merges the two streams, in order */
     size_t max_bytes;     /* appended to each buffer; the rest is read and dropped */
     bool close_when_full; /* close a stream at @max_bytes instead, so that the child gets SIGPIPE */
+    /* If set, this is called with @arg whenever a separate @errors has grown, and must empty it.
+     * @max_bytes then does not limit that stream. */
+    void (*on_errors)(void *arg, struct buf *errors);
+    void *arg;
 };
 
 /* Start @p. With @detached it is no child of this process (nobody waits for it) and 0 is returned;

@@ -69,6 +69,16 @@ static bool collect(struct stream *stream, struct buf *into, bool close_when_ful
     return stream->fd >= 0;
 }
 
+static bool collect_errors(struct stream *stream, const struct process_io *io)
+{
+    if (io->on_errors)
+        stream->remaining = SIZE_MAX;
+    const bool more = collect(stream, io->errors, io->close_when_full);
+    if (more && io->on_errors)
+        io->on_errors(io->arg, io->errors);
+    return more;
+}
+
 static void stop_child(pid_t pid, int signal_number, bool group)
 {
     do
@@ -115,11 +125,12 @@ static int supervise(const struct process *p, pid_t pid, const struct process_io
         if (fds[1].revents)
             collect(&streams[1], io->out, io->close_when_full);
         if (fds[2].revents)
-            collect(&streams[2], io->errors, io->close_when_full);
+            collect_errors(&streams[2], io);
     }
     for (int i = 1; i < STREAMS; i++)
         for (int n = 0; n < DRAIN_READS; n++)
-            if (!collect(&streams[i], i == 1 ? io->out : io->errors, io->close_when_full))
+            if (i == 1 ? !collect(&streams[i], io->out, io->close_when_full)
+                       : !collect_errors(&streams[i], io))
                 break;
     return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }

@@ -5,12 +5,14 @@
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "cli/common/commands.h"
+#include "cli/text/table.h"
 
 #include <time.h>
 
 enum {
     TURN_NS = 100000000,
     AWAY_MS = 30000, /* the node may be without a leader for so long */
+    STALLED_MS = 10000,
 };
 
 int git_get(struct cli *cli, const char *name, struct git_source_info *ret, struct err *err)
@@ -54,9 +56,40 @@ static int report(const struct git_source_info *s, int64_t since_ms, const char 
     return 0;
 }
 
+/* What a source has been doing since @since_ms. */
+struct stall {
+    char *text;
+    int64_t since_ms;
+    bool is_shown;
+};
+
+static void stall_release(struct stall *stall)
+{
+    free(stall->text);
+}
+
+/* Most steps pass quickly, and the whole output follows at the end. */
+static void show_stall(struct stall *stall, const struct git_source_info *s)
+{
+    const char *text = str_or_empty(s->stack.progress);
+    if (!*text && s->polling)
+        text = "waits for a poll of the repository";
+    if (!stall->text || !str_equal(text, stall->text)) {
+        free(stall->text);
+        *stall = (struct stall){str_copy(text), clock_boot_ms(), !*text};
+    }
+    if (stall->is_shown || clock_boot_ms() - stall->since_ms < STALLED_MS)
+        return;
+    cleanup_buf struct buf line = BUF_INIT;
+    text_clean(text, &line);
+    fprintf(stderr, "%s: %s\n", s->name, line.data);
+    stall->is_shown = true;
+}
+
 int git_follow(struct cli *cli, const char *name, struct err *err)
 {
     cleanup_free char *announced = NULL, *old_log = NULL;
+    __attribute__((cleanup(stall_release))) struct stall stall = {0};
     int64_t heard_ms = clock_boot_ms(), since_ms = 0;
     for (;; nanosleep(&(struct timespec){.tv_nsec = TURN_NS}, NULL)) {
         cleanup_of(git_source_info) struct git_source_info s = {0};
@@ -70,6 +103,7 @@ int git_follow(struct cli *cli, const char *name, struct err *err)
         old_log = old_log ?: str_copy(str_or_empty(s.stack.log));
         if (!is_under_way(&s))
             return report(&s, since_ms, old_log, err);
+        show_stall(&stall, &s);
         if (s.stack.state == GIT_DEPLOYING && !str_equal(announced, s.stack.commit)) {
             printf("Deploying commit %.7s of %s\n", str_or_empty(s.stack.commit),
                    str_or_empty(s.stack.branch));

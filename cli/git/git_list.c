@@ -9,7 +9,10 @@
 static const char *state_word(const struct git_stack_info *stack, const char *state)
 {
     if (str_equal(state, "failed"))
-        return stack->held ? "held" : stack->awaits_image ? "waiting" : state;
+        return stack->canceled       ? "canceled"
+               : stack->held         ? "held"
+               : stack->awaits_image ? "waiting"
+                                     : state;
     return stack->rolled_back && str_equal(state, "deployed") ? "rolled back" : state;
 }
 
@@ -27,7 +30,9 @@ static void add_row(struct table *table, const struct git_source_info *source,
     const char *state = own ? source->state : git_state_names[stack->state];
     table_add(table, state_word(stack, state));
     table_add(table, units_ago(stack->since_ms, clock_wall_ms(), ago));
-    if (*error && stack->state == GIT_FAILED && str_equal(error, stack->error))
+    if (*str_or_empty(stack->progress) && !str_equal(state, "error"))
+        table_add(table, stack->progress);
+    else if (*error && stack->state == GIT_FAILED && str_equal(error, stack->error))
         table_addf(table, "%.7s: %s", str_or_empty(stack->commit), error);
     else if (!*error && stack->rolled_back)
         table_addf(table, "instead of %.7s", str_or_empty(stack->commit));
@@ -141,6 +146,11 @@ static int run_log(struct cli *cli, const void *options, int words_n, char **wor
     if (git_get(cli, name, &source, err) < 0)
         return err->code;
     const struct git_stack_info *stack = find_stack(&source, words[0]);
+    if (stack && stack->state == GIT_DEPLOYING) {
+        printf("Deploying commit %.7s; its output so far:\n%s", str_or_empty(stack->commit),
+               str_or_empty(stack->output));
+        return 0;
+    }
     if (stack)
         fputs(str_or_empty(stack->log), stdout);
     if (stack && *str_or_empty(stack->error))
@@ -151,7 +161,7 @@ static int run_log(struct cli *cli, const void *options, int words_n, char **wor
 const struct command git_log = {
     .name = "log",
     .usage = "STACK",
-    .summary = "show the end of the output of the last deploy",
+    .summary = "show the end of the output of the current or last deploy",
     .examples = "  wherry git log shop\n"
                 "  wherry git log shop-new-cart\n",
     .words_min = 1,

@@ -7,6 +7,7 @@
 #include "base/sandbox/sandbox.h"
 
 #include <ctype.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -190,10 +191,53 @@ int git_sandbox_run(const struct git_order *order, git_stage_cb stage, struct gi
     return read_answer(answer_fd, ret, err);
 }
 
+/* The checkout belongs to root, because deploys record the owners of files. So a child stays root
+ * to delete it. It reads no data, and does its work when this end of their pipe is closed. */
+static int cleaner_fd = -1;
+static pid_t cleaner_pid;
+
+_Noreturn static void run_cleaner(int fd)
+{
+    char byte;
+    git_sandbox_follow_parent();
+    DIR *top = TEMP_FAILURE_RETRY(read(fd, &byte, 1)) == 0 ? opendir("/") : NULL;
+    for (const struct dirent *e; top && (e = readdir(top));)
+        if (!str_equal(e->d_name, ".") && !str_equal(e->d_name, ".."))
+            file_remove_at(dirfd(top), e->d_name, NULL);
+    _exit(0);
+}
+
+static int start_cleaner(struct err *err)
+{
+    int ends[2];
+    if (pipe2(ends, O_CLOEXEC) < 0)
+        return err_errno(err, errno, "create pipe");
+    cleanup_close int theirs = ends[0], ours = ends[1];
+    cleaner_pid = fork();
+    if (cleaner_pid < 0)
+        return err_errno(err, errno, "start a process");
+    if (cleaner_pid == 0) {
+        close(ours);
+        run_cleaner(theirs);
+    }
+    cleaner_fd = steal_fd(&ours);
+    return 0;
+}
+
+void git_sandbox_empty(void)
+{
+    if (cleaner_fd < 0)
+        return;
+    close(steal_fd(&cleaner_fd));
+    TEMP_FAILURE_RETRY(waitpid(cleaner_pid, NULL, 0));
+}
+
 int git_sandbox_lock(struct err *err)
 {
     if (chroot(GIT_WORK) < 0 || chdir("/") < 0)
         return err_errno(err, errno, "enter the checkout");
     clearenv();
+    if (start_cleaner(err) < 0)
+        return err->code;
     return become(SANDBOX_NOBODY, 0, &(struct sandbox_limits){.cpu_s = CPU_S}, err);
 }

@@ -2,7 +2,7 @@
 /*
  * git_sandbox - the sandbox in which a child of the daemon runs git and then reads the checkout.
  *
- *     git_sandbox_run() ─► git_sandbox_lock()
+ *     git_sandbox_run() ─► git_sandbox_lock() ─► git_sandbox_empty()
  *
  * git sees only the machine's programs and libraries, the repository's credentials, and the
  * directory GIT_WORK. The credentials and GIT_WORK are kept in memory. git runs in a PID namespace
@@ -30,6 +30,10 @@ int git_sandbox_run(const struct git_order *order, git_stage_cb stage, struct gi
 
 /* Make GIT_WORK the root directory, empty the environment, and give up root. */
 int git_sandbox_lock(struct err *err);
+
+/* Delete all files in GIT_WORK, which frees their memory. This does nothing unless
+ * git_sandbox_lock() has been called, and nothing the second time. */
+void git_sandbox_empty(void);
 
 /* Have the kernel kill this process when its parent dies. */
 void git_sandbox_follow_parent(void);

@@ -109,7 +109,8 @@ static int deploy_checkout(struct cli *cli, struct git_order *order,
                                         .holds = !preview && !is_accepted(row, answer),
                                         .when = when_to_deploy(order),
                                         .safe_defaults = order->safe_defaults,
-                                        .ret_applied = &order->stack.applied};
+                                        .ret_applied = &order->stack.applied,
+                                        .drop_checkout = git_sandbox_empty};
     int rv = project_deploy_commit(cli, &project, &from, err);
     compose_project_release(&project);
     return rv;
@@ -272,6 +273,7 @@ static int run_job(struct cli *cli, const void *options, int words_n, char **wor
     int rv = order.kind == GIT_JOB_POLL     ? git_sandbox_run(&order, git_fetch_refs, &answer, &why)
              : order.kind == GIT_JOB_DEPLOY ? deploy(cli, &order, &answer, &why)
                                             : clean(cli, &order, &why);
+    git_sandbox_empty();
     clearenv(); /* it points into the order */
     cli_collect_warnings(NULL);
     for (char *rest = warnings.data, *line; (line = strsep(&rest, "\n"));)

@@ -451,6 +451,8 @@ static int deploy(struct cli *cli, const struct deploy_options *o, struct compos
             puts(reply.notes[i]);
         if (!o->detach)
             rv = local_mounts_await(cli, project, o->timeout_ms ?: TIMEOUT_DEFAULT_MS, err);
+        if (o->git.drop_checkout)
+            o->git.drop_checkout();
         if (!o->detach && rv == 0)
             rv = wait_deployed(cli, o, &request, &reply, &plan, err);
         if (rv < 0 && plan.backup.volumes_n > 0)

@@ -86,8 +86,9 @@ struct project_commit {
     bool adopt;
     bool holds; /* fail with ERR_DANGEROUS rather than accept a dangerous finding */
     enum deploy_when when;
-    bool safe_defaults; /* as in struct git_source_info */
-    bool *ret_applied;  /* set once the cluster has accepted the deploy */
+    bool safe_defaults;          /* as in struct git_source_info */
+    bool *ret_applied;           /* set once the cluster has accepted the deploy */
+    void (*drop_checkout)(void); /* if set, called once the deploy needs no more of its files */
 };
 
 /* As 'wherry deploy' for @project, which was read from a temporary checkout of @from. */

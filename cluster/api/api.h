@@ -15,6 +15,7 @@
 
 #include "cluster/api/api_build.h"
 #include "cluster/api/api_builtin_registry.h"
+#include "cluster/api/api_cancel.h"
 #include "cluster/api/api_container.h"
 #include "cluster/api/api_content.h"
 #include "cluster/api/api_deploy.h"

@@ -75,6 +75,12 @@ struct git_stack_info {
     bool rolled_back;
     bool awaits_image; /* the deploy failed because an image is missing, and is being retried */
     bool lacks_site;   /* the preview is deployed, but no service answers at @host */
+    bool canceled;     /* the deploy failed because it was canceled with stack.cancel */
+    /* What the commit waits for, as in "waits for its services to become healthy", or else the last
+     * line of @output. "": no deploy is under way. */
+    char *progress;
+    char
+        *output; /* the end of the output of the deploy under way; only if the request has a name */
 } RECORD(git_stack_info);
 
 struct git_source_info {

@@ -78,6 +78,8 @@ enum verb_flags {
     X("stack.remove", name_request, empty, api_stack_remove, VERB_DEPLOY)                          \
     X("stack.act", stack_act_request, stack_act_reply, api_stack_act, VERB_FRESH | VERB_DEPLOY)    \
     X("stack.rollback", rollback_request, deploy_reply, api_rollback, VERB_FRESH | VERB_DEPLOY)    \
+    X("stack.cancel", stack_cancel_request, stack_cancel_reply, api_stack_cancel,                  \
+      VERB_FRESH | VERB_MEMBERS | VERB_DEPLOY)                                                     \
     X("stack.history", name_request, stack_history_reply, api_stack_history, VERB_READ | VERB_SEE) \
     X("stack.diff", stack_diff_request, plan_reply, api_stack_diff, VERB_READ | VERB_SEE)          \
     X("stack.files", stack_files_request, stack_files_reply, api_stack_files,                      \
@@ -86,7 +88,7 @@ enum verb_flags {
     X("git.set", git_set_request, git_set_reply, api_git_set, VERB_FRESH | VERB_DEPLOY)            \
     X("git.webhook", git_webhook_request, git_set_reply, api_git_webhook,                          \
       VERB_FRESH | VERB_DEPLOY)                                                                    \
-    X("git.list", name_request, git_list_reply, api_git_list, VERB_READ | VERB_SEE)                \
+    X("git.list", name_request, git_list_reply, api_git_list, VERB_READ | VERB_MEMBERS | VERB_SEE) \
     X("git.sync", git_sync_request, empty, api_git_sync, VERB_DEPLOY)                              \
     X("git.pause", name_request, empty, api_git_pause, VERB_DEPLOY)                                \
     X("git.resume", name_request, empty, api_git_resume, VERB_DEPLOY)                              \

@@ -7,6 +7,7 @@
 #define WHERRY_NODE_API_DAEMON_STATE_FOR_API_H
 
 #include "node/api/quota.h"
+#include "store/quota/fair_share.h"
 
 /* This is daemon.verbs. A "verb" is an API method. */
 struct verbs_parts {
@@ -14,7 +15,7 @@ struct verbs_parts {
     struct audit_queue *audit; /* NULL unless this node is in a cluster */
     struct quota quota;        /* limits the open calls of each other node */
     int backup_readers;        /* the number of open calls that list the files of a backup */
-    int snapshot_readers;      /* the number of open calls that list a backup target's snapshots */
+    struct fair_share snapshot_readers; /* the open calls that list a backup target's snapshots */
 };
 
 #endif

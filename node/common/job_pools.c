@@ -4,6 +4,8 @@
 #include "base/base.h"
 #include "node/common/daemon.h"
 
+#include <utlist.h>
+
 enum {
     HUNG_MS = 2000, /* a job that should be short may hang on a user's file system */
 };
@@ -25,8 +27,9 @@ static const struct {
     [POOL_SLEEP] = {.threads = 4, .patience_ms = 20},
     [POOL_SWAP] = {.threads = 2},
     [POOL_CALLS] = {.threads = 4, .patience_ms = HUNG_MS},
+    [POOL_PULLS] = {.threads = 4},
     [POOL_IMAGES] = {.threads = 2},
-    [POOL_BUILDS] = {.threads = 1},
+    [POOL_BUILDS] = {.threads = POOL_BUILDS_THREADS},
     [POOL_COPIES] = {.threads = 2, .patience_ms = 30000},
     [POOL_CHECKS] = {.threads = 4, .patience_ms = HUNG_MS},
     [POOL_POLLS] = {.threads = 1},
@@ -64,6 +67,58 @@ void daemon_job(struct daemon *d, enum job_pool pool, job_work_cb work, job_done
     jobs_run(jobs_of(d, pool), work, done, arg);
 }
 
+struct tenant_job {
+    struct tenant_job *prev, *next;
+    struct daemon *daemon;
+    struct tenant tenant;
+    enum job_pool pool;
+    job_work_cb work;
+    job_done_cb done;
+    void *arg;
+};
+
+static void start_waiting(struct daemon *d);
+
+static void work_for_tenant(void *arg)
+{
+    const struct tenant_job *job = arg;
+    job->work(job->arg);
+}
+
+static void done_for_tenant(void *arg)
+{
+    cleanup_free struct tenant_job *job = arg;
+    fair_share_give(&job->daemon->pools.shares[job->pool], &job->tenant);
+    start_waiting(job->daemon);
+    job->done(job->arg);
+}
+
+/* A pool that is stopping takes no more jobs, so all are handed over before that. */
+static void start_waiting(struct daemon *d)
+{
+    struct tenant_job *job, *next;
+    DL_FOREACH_SAFE(d->pools.waiting, job, next)
+    {
+        struct fair_share *share = &d->pools.shares[job->pool];
+        share->places = pools[job->pool].threads;
+        if (!d->pools.on_stopped && !fair_share_has_room(share, &job->tenant))
+            continue;
+        DL_DELETE(d->pools.waiting, job);
+        fair_share_take(share, &job->tenant);
+        daemon_job(d, job->pool, work_for_tenant, done_for_tenant, job);
+    }
+}
+
+void daemon_job_for(struct daemon *d, const struct tenant *tenant, enum job_pool pool,
+                    job_work_cb work, job_done_cb done, void *arg)
+{
+    struct tenant_job *job = mem_alloc(1, sizeof(*job));
+    *job = (struct tenant_job){
+        .daemon = d, .tenant = *tenant, .pool = pool, .work = work, .done = done, .arg = arg};
+    DL_APPEND(d->pools.waiting, job);
+    start_waiting(d);
+}
+
 static void stop_next(void *arg)
 {
     struct daemon *d = arg;
@@ -79,5 +134,6 @@ static void stop_next(void *arg)
 void job_pools_stop(struct daemon *d, void (*on_stopped)(struct daemon *d))
 {
     d->pools.on_stopped = on_stopped;
+    start_waiting(d);
     stop_next(d);
 }

@@ -9,6 +9,7 @@
 #define WHERRY_NODE_COMMON_JOB_POOLS_H
 
 #include "node/common/job.h"
+#include "store/quota/fair_share.h"
 
 #include <stdbool.h>
 
@@ -27,8 +28,9 @@ enum job_pool {
     POOL_SLEEP,       /* freezing idle containers, and thawing them */
     POOL_SWAP,        /* moving the memory of frozen containers to swap */
     POOL_CALLS,       /* work for API calls, which clients may repeat without limit */
-    POOL_IMAGES,      /* pulls and loads of images */
-    POOL_BUILDS,      /* builds, one at a time */
+    POOL_PULLS,       /* pulls of the images of tasks */
+    POOL_IMAGES,      /* other pulls, and loads of images */
+    POOL_BUILDS,      /* builds */
     POOL_COPIES,      /* copies and commits of containers */
     POOL_CHECKS,      /* health checks and checks of storage */
     POOL_POLLS,       /* polls of containers, one at a time */
@@ -43,12 +45,15 @@ enum job_pool {
 };
 
 enum {
-    POOL_ACME_THREADS = 4,
-    POOL_GIT_THREADS = 12,
+    POOL_ACME_THREADS = 8,
+    POOL_GIT_THREADS = 72,
+    POOL_BUILDS_THREADS = 4,
 };
 
 struct job_pools {
     struct jobs *jobs[JOB_POOLS];
+    struct fair_share shares[JOB_POOLS]; /* the threads that daemon_job_for() has given out */
+    struct tenant_job *waiting;          /* the jobs that it has given none yet, the oldest first */
     void (*on_stopped)(struct daemon *d);
     bool stopped;
 };
@@ -60,6 +65,11 @@ void job_pools_start(struct daemon *d);
 /* Run a job in @pool, as jobs_run() does. */
 void daemon_job(struct daemon *d, enum job_pool pool, job_work_cb work, job_done_cb done,
                 void *arg);
+
+/* As daemon_job(), but the job waits while @tenant has its share of the threads of @pool. Use this
+ * for work whose length a tenant can choose. */
+void daemon_job_for(struct daemon *d, const struct tenant *tenant, enum job_pool pool,
+                    job_work_cb work, job_done_cb done, void *arg);
 
 /* Finish all jobs, and then call @on_stopped. No job may be started after that. */
 void job_pools_stop(struct daemon *d, void (*on_stopped)(struct daemon *d));

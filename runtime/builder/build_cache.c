@@ -24,8 +24,11 @@ enum {
     DEPTH_MAX = 128, /* of folders that are measured: nftw(3) uses the stack */
 };
 
-/* Held from build_init() to build_release(). One runtime a process. */
-static pthread_mutex_t turn = PTHREAD_MUTEX_INITIALIZER;
+/* The cache that each lane uses, from build_init() to build_release(); NULL: the lane is free. One
+ * runtime a process. */
+static const char *lanes[BUILDER_LANES];
+static pthread_mutex_t lanes_lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t lane_freed = PTHREAD_COND_INITIALIZER;
 
 int64_t builder_room(const struct runtime *rt)
 {
@@ -51,17 +54,42 @@ int64_t build_measure(const char *path)
     return measured;
 }
 
-static void set_paths(struct build *b, struct runtime *rt, const char *stack)
+static char *cache_path(const struct runtime *rt, const char *stack)
 {
-    *b = (struct build){.rt = rt, .agent_fds = {-1, -1}};
-    b->root = str_printf("%s/builds/work", rt->data_dir);
-    b->unpacked = str_printf("%s/builds/unpacked", rt->data_dir);
-    b->cache = str_printf("%s/builds/caches/%s", rt->data_dir, stack);
+    return str_printf("%s/builds/caches/%s", rt->data_dir, stack);
+}
+
+/* With the lock. */
+static bool is_in_use(const char *cache)
+{
+    for (size_t i = 0; i < BUILDER_LANES; i++)
+        if (lanes[i] && str_equal(lanes[i], cache))
+            return true;
+    return false;
+}
+
+/* With the lock. Returns BUILDER_LANES if none is free. */
+static size_t free_lane(void)
+{
+    size_t lane = 0;
+    while (lane < BUILDER_LANES && lanes[lane])
+        lane++;
+    return lane;
+}
+
+/* With the lock. The first lane has the names that earlier releases may have left behind. */
+static void take_lane(struct build *b, struct runtime *rt, size_t lane, const char *stack)
+{
+    cleanup_free char *suffix = lane > 0 ? str_printf("-%zu", lane) : str_copy("");
+    *b = (struct build){.rt = rt, .lane = lane, .agent_fds = {-1, -1}};
+    b->root = str_printf("%s/builds/work%s", rt->data_dir, suffix);
+    b->unpacked = str_printf("%s/builds/unpacked%s", rt->data_dir, suffix);
+    lanes[lane] = b->cache = cache_path(rt, stack);
     b->layers = str_printf("%s/layers", b->cache);
-    b->run = str_printf("%s/build", rt->run_dir);
+    b->run = str_printf("%s/build%s", rt->run_dir, suffix);
     b->secrets = str_printf("%s/secrets", b->run);
     b->netns = str_printf("%s/netns", b->run);
-    b->group = str_printf("%s/build", rt->cgroup_parent);
+    b->group = str_printf("%s/build%s", rt->cgroup_parent, suffix);
     b->box = (struct build_sandbox){.root = b->root,
                                     .cache = b->layers,
                                     .secrets = b->secrets,
@@ -82,22 +110,30 @@ static void remove_work(const char *path)
         log_warn("build", "%s; delete %s manually", err.msg, aside);
 }
 
-/* buildah syncs nothing, so after a power cut a cache that was open may have layers with empty
- * files. */
-static void remove_open_caches(const struct runtime *rt)
+/* Delete the caches that have a file @mark ("": all) and that no other lane uses, and return their
+ * size if @measures. With @dry_run, delete nothing. */
+static int64_t remove_caches(const struct build *b, const char *mark, bool measures, bool dry_run)
 {
-    cleanup_free char *pattern = str_printf("%s/builds/caches/*/open", rt->data_dir);
+    cleanup_free char *pattern = cache_path(b->rt, "*");
+    int64_t bytes = 0;
     glob_t found;
     if (glob(pattern, 0, NULL, &found) != 0)
-        return;
+        return 0;
     for (size_t i = 0; i < found.gl_pathc; i++) {
-        const char *mark = found.gl_pathv[i];
-        cleanup_free char *cache = str_printf("%.*s", (int)(strlen(mark) - strlen("/open")), mark);
-        cleanup_free char *trash = str_printf("%s/builds/work", rt->data_dir);
-        if (rename(cache, trash) == 0)
-            remove_work(trash);
+        const char *cache = found.gl_pathv[i];
+        cleanup_free char *marked = str_printf("%s/%s", cache, mark);
+        pthread_mutex_lock(&lanes_lock);
+        /* In one step: half a cache must never be taken for a whole one. */
+        const bool goes = (str_equal(cache, b->cache) || !is_in_use(cache)) &&
+                          file_exists(marked) && (dry_run || rename(cache, b->root) == 0);
+        pthread_mutex_unlock(&lanes_lock);
+        if (goes && measures)
+            bytes += build_measure(dry_run ? cache : b->root);
+        if (goes && !dry_run)
+            remove_work(b->root);
     }
     globfree(&found);
+    return bytes;
 }
 
 static void remove_leftovers(const struct build *b)
@@ -107,13 +143,19 @@ static void remove_leftovers(const struct build *b)
     file_remove_tree(b->run, NULL);
     remove_work(b->root);
     remove_work(b->unpacked);
-    remove_open_caches(b->rt);
+    /* buildah syncs nothing, so after a power cut a cache that was open may have layers with empty
+     * files. */
+    remove_caches(b, "open", false, false);
 }
 
 void build_init(struct build *b, struct runtime *rt, const char *stack)
 {
-    pthread_mutex_lock(&turn);
-    set_paths(b, rt, stack);
+    cleanup_free char *cache = cache_path(rt, stack);
+    pthread_mutex_lock(&lanes_lock);
+    while (free_lane() == BUILDER_LANES || is_in_use(cache))
+        pthread_cond_wait(&lane_freed, &lanes_lock);
+    take_lane(b, rt, free_lane(), stack);
+    pthread_mutex_unlock(&lanes_lock);
     remove_leftovers(b);
 }
 
@@ -123,6 +165,10 @@ void build_release(struct build *b)
                      b->netns, b->group, b->platform, b->unpacked};
     build_sandbox_close_namespaces(&b->box);
     remove_leftovers(b);
+    pthread_mutex_lock(&lanes_lock);
+    lanes[b->lane] = NULL;
+    pthread_cond_broadcast(&lane_freed);
+    pthread_mutex_unlock(&lanes_lock);
     for (size_t i = 0; i < ARRAY_SIZE(owned); i++)
         free(owned[i]);
     for (size_t i = 0; b->bases && i < b->file.inputs_n; i++) {
@@ -137,28 +183,42 @@ void build_release(struct build *b)
     cleanup_close_fn(&b->agent_fds[0]);
     cleanup_close_fn(&b->agent_fds[1]);
     buf_release(&b->agent_input);
-    pthread_mutex_unlock(&turn);
+}
+
+/* Take @lane for work on no stack's cache. Returns false if it is in use. */
+static bool borrow_lane(struct build *b, struct runtime *rt, size_t lane)
+{
+    pthread_mutex_lock(&lanes_lock);
+    const bool is_free = !lanes[lane];
+    if (is_free)
+        take_lane(b, rt, lane, "");
+    pthread_mutex_unlock(&lanes_lock);
+    return is_free;
 }
 
 void builder_sweep(struct runtime *rt)
 {
     struct build b;
-    if (pthread_mutex_trylock(&turn) != 0)
-        return;
-    set_paths(&b, rt, "");
-    build_release(&b);
+    for (size_t lane = 0; lane < BUILDER_LANES; lane++)
+        if (borrow_lane(&b, rt, lane))
+            build_release(&b);
 }
 
 int64_t builder_prune(struct runtime *rt, bool dry_run)
 {
     struct build b;
-    if (pthread_mutex_trylock(&turn) != 0)
-        return 0;
-    set_paths(&b, rt, "");
-    int64_t bytes = build_measure(b.cache);
-    /* In one step: half a cache must never be taken for a whole one. */
-    if (!dry_run && rename(b.cache, b.root) < 0)
-        bytes = 0;
+    size_t lane = 0, busy = 0;
+    while (!borrow_lane(&b, rt, lane))
+        if (++lane == BUILDER_LANES)
+            return 0;
+    remove_work(b.root);
+    const int64_t bytes = remove_caches(&b, "", true, dry_run);
+    pthread_mutex_lock(&lanes_lock);
+    for (size_t i = 0; i < BUILDER_LANES; i++)
+        busy += lanes[i] != NULL;
+    if (busy == 1 && !dry_run) /* another lane may be about to create its cache in there */
+        rmdir(b.cache);
+    pthread_mutex_unlock(&lanes_lock);
     build_release(&b);
     return bytes;
 }

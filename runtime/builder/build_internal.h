@@ -65,6 +65,7 @@ struct build {
     struct build_limits limits;
     struct dockerfile file;
     char *platform;
+    size_t lane;
     /* Paths on this machine, from build_init(): the sandbox's root, the stack's build cache,
      * buildah's layers in that cache, the build's run directory, its secrets, its network namespace
      * and its cgroup. */
@@ -166,7 +167,7 @@ void build_serve_agent(struct build *b);
 
 /* --- build_cache.c --- */
 
-/* Wait until no other build runs, then set the paths of @b for @stack. */
+/* Wait until a lane is free and no other build of @stack runs, then set the paths of @b. */
 void build_init(struct build *b, struct runtime *rt, const char *stack);
 
 /* Remove the build's files except its cache, free what @b owns, and let the next build begin. */

@@ -4,11 +4,12 @@
  *
  * Base images come through this machine's image store, so buildah sees no registry and no login.
  * The result is loaded like any untrusted archive. The "order" (struct build_order) says what to
- * build, and the "host" (struct build_host) is the code that runs the build. One build runs at a
- * time. Blocking; any thread.
+ * build, and the "host" (struct build_host) is the code that runs the build. Up to
+ * BUILDER_LANES builds run at a time, but only one for each stack, and further ones block.
+ * Blocking; any thread.
  *
  * Files below data_dir/builds:
- *     work/                the sandbox of the running build
+ *     work/                the sandbox of the build in the first lane; work-1/ and so on likewise
  *     caches/STACK/        buildah's layers; a build cannot see or spoil those of another stack
  *     results/HEX          the last result for a stack and an image's name
  */
@@ -23,6 +24,7 @@ struct runtime;
 
 enum {
     BUILD_AGENT_MAX = 256 << 10, /* the most bytes in a message to or from an SSH agent */
+    BUILDER_LANES = 4,           /* each has its own directories, network namespace and cgroup */
 };
 
 /* What a build needs from whoever runs it. The callbacks are called on the build's thread. */
@@ -77,11 +79,11 @@ bool builder_last(const struct runtime *rt, const char *stack, const char *image
  * left. */
 int64_t builder_room(const struct runtime *rt);
 
-/* Remove the leftovers of a build whose daemon was killed. Does nothing while a build runs. */
+/* Remove the leftovers of a build whose daemon was killed. Running builds are not disturbed. */
 void builder_sweep(struct runtime *rt);
 
 /* Delete all cached layers, and return their size in bytes. With @dry_run, only return the size.
- * While a build runs, do nothing and return 0. */
+ * The caches that builds are using are left out. */
 int64_t builder_prune(struct runtime *rt, bool dry_run);
 
 #endif

@@ -158,6 +158,7 @@ struct git_stack {
     bool awaits_image FIELD(.since = 11); /* @error is a missing image that CI may yet push */
     char *yielded FIELD(.since = 11);     /* why a preview was stopped to free quota */
     bool rewritten FIELD(.since = 11);    /* @error is a force push, so @commit was not checked */
+    bool canceled FIELD(.since = 12); /* it is in GIT_FAILED because a user canceled its deploy */
 } RECORD(git_stack);
 
 /* Add or replace a source. Fails with ERR_CONFLICT if its revision is not @expected_revision. Its
@@ -177,11 +178,13 @@ enum git_action {
     GIT_PAUSE,
     GIT_RESUME,
     GIT_REMOVE, /* remove the source and its previews, but keep its stack */
+    GIT_CANCEL, /* end the deploy of one of its stacks, and do not try that commit again */
 } WORDS(git_action);
 
 struct change_git_act {
     char *name;
-    enum git_action action;
+    enum git_action action FIELD(.newer = GIT_CANCEL, .newer_since = 12);
+    char *stack FIELD(.since = 12); /* for GIT_CANCEL: the source's own stack, or a preview */
 } RECORD(change_git_act);
 
 struct git_ref {

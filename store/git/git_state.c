@@ -122,6 +122,20 @@ static bool is_at_work(struct store *store, const struct service *service)
     return found;
 }
 
+bool git_stack_awaits_production(struct store *store, const struct git_stack *row)
+{
+    cleanup_of(git_stack) struct git_stack own = {0};
+    return git_stack_is_preview(row) &&
+           store_find(store, TABLE_GIT_STACK, row->source, &own) == 0 &&
+           *str_or_empty(own.commit) && !own.applied && own.state <= GIT_DEPLOYING;
+}
+
+bool git_stack_is_under_way(const struct git_stack *row)
+{
+    return *str_or_empty(row->commit) &&
+           (row->state <= GIT_DEPLOYING || (row->state == GIT_FAILED && row->retries > 0));
+}
+
 char *git_stack_awaited_work(struct store *store, const struct git_stack *row, int64_t now_ms)
 {
     cleanup_of(stack) struct stack stack = {0};

@@ -48,6 +48,14 @@ char *git_stack_setback(struct store *store, const struct git_stack *row);
  * for half an hour: it may be the fix for work that hangs. */
 char *git_stack_awaited_work(struct store *store, const struct git_stack *row, int64_t now_ms);
 
+/* True if @row is a preview that must wait until the commit of its source's own stack is applied.
+ * A preview inherits production's grants, and gets what production leaves of the quota. */
+bool git_stack_awaits_production(struct store *store, const struct git_stack *row);
+
+/* True if the deploy of the commit of @row is waiting, running, or going to be tried again. Pure.
+ */
+bool git_stack_is_under_way(const struct git_stack *row);
+
 /* True if a deploy from git looks up the image tag of @spec in its registry again. If @latest is
  * true, that is also done for an explicit ":latest" tag, except on Docker's official images. Pure.
  */

@@ -21,7 +21,7 @@
 #include "store/offsite/storage_not_backed_up.h"
 
 enum {
-    READERS_MAX = 4, /* each is a restic process */
+    READERS_MAX = 8, /* each is a restic process */
 };
 
 static int find_target(struct store *store, const char *name, struct offsite_target *ret,
@@ -252,6 +252,7 @@ void api_offsite_progress(struct api_call *c, const void *request)
 
 struct listing {
     struct api_call *call;
+    struct tenant tenant;
     struct offsite_repository *repository;
     char *name;
     struct restic_snapshot *snapshots;
@@ -305,7 +306,7 @@ static void done_list(void *arg)
     struct daemon *d = l->call->daemon;
     cleanup_of(offsite_snapshots_reply) struct offsite_snapshots_reply reply = {0};
     cleanup_of(offsite_target) struct offsite_target target = {0};
-    d->verbs->snapshot_readers--;
+    fair_share_give(&d->verbs->snapshot_readers, &l->tenant);
     /* A run may have been rejected meanwhile, so the row is read again. */
     if (l->err.code == 0 && !d->stopping)
         find_target(d->store, l->repository->target.name, &target, &l->err);
@@ -328,8 +329,9 @@ void api_offsite_snapshots(struct api_call *c, const void *request)
     const struct offsite_snapshots_request *r = request;
     cleanup_of(offsite_target) struct offsite_target target = {0};
     struct daemon *d = c->daemon;
-    struct listing l = {.call = c};
-    if (d->verbs->snapshot_readers == READERS_MAX) {
+    struct listing l = {.call = c, .tenant = tenant_of_token(d->store, &c->caller.token)};
+    d->verbs->snapshot_readers.places = READERS_MAX;
+    if (!fair_share_has_room(&d->verbs->snapshot_readers, &l.tenant)) {
         api_fail_with(c, ERR_BUSY, "too many requests are reading backup targets; try again");
         return;
     }
@@ -340,6 +342,6 @@ void api_offsite_snapshots(struct api_call *c, const void *request)
     }
     enum offsite_kind kind;
     l.name = backup_search_item(r->name, &kind);
-    d->verbs->snapshot_readers++;
+    fair_share_take(&d->verbs->snapshot_readers, &l.tenant);
     offsite_jobs_run(d, work_list, done_list, mem_copy(&l, sizeof(l)));
 }

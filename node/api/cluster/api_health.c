@@ -29,6 +29,7 @@
 #include "node/cluster/peers/forward.h"
 #include "node/cluster/peers/portcheck.h"
 #include "node/common/daemon.h"
+#include "node/image/builds/build_job.h"
 #include "node/image/local/daemon_state_for_images.h"
 #include "node/image/local/imagecare.h"
 #include "node/monitor/notify/notify.h"
@@ -242,6 +243,30 @@ static void judge_kept_files(const struct daemon *d, struct health_reply *reply)
             d->data_dir);
 }
 
+struct build_notes {
+    const struct daemon *daemon;
+    const struct caller *caller;
+    struct health_reply *reply;
+};
+
+static void note_build(void *arg, const struct build_job_view *build)
+{
+    const struct build_notes *notes = arg;
+    struct health_reply *to = notes->reply;
+    if (!caller_sees(notes->caller, build->stack))
+        return;
+    cleanup_free char *advice = str_printf("to end it, run 'wherry cancel %s'", build->stack);
+    if (build->obstacle)
+        diagnose_add(to, REASON_BUILD_QUEUED, FINDING_NOTE, "build", build->stack, advice,
+                     "the build of %.100s waits on %s for %s", build->image, notes->daemon->name,
+                     build->obstacle);
+    else
+        diagnose_add(to, REASON_BUILD_RUNNING, FINDING_NOTE, "build", build->stack, advice,
+                     "the build of %.100s has been running on %s for %" PRId64 " min", build->image,
+                     notes->daemon->name, build->age_ms / 60000);
+    to->findings[to->findings_n - 1].stack = str_copy(build->stack);
+}
+
 static void judge_self(struct daemon *d, const struct caller *caller, struct health_reply *reply)
 {
     struct network_status_reply net = {0};
@@ -279,6 +304,7 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
         judge_standalone(d, reply);
         restarts_diagnose(d, reply);
     }
+    build_jobs_each(note_build, &(struct build_notes){d, caller, reply});
     judge_dns(d, reply);
     judge_own_clock(d, reply);
     floating_ip_diagnose(d->floating, reply);

@@ -4,7 +4,10 @@
 #include "base/digest.h"
 #include "base/offsite/offsite_ssh.h"
 #include "base/reason.h"
+#include "cluster/raft/consensus.h"
 #include "node/api/api.h"
+#include "node/automation/git/gitops.h"
+#include "node/cluster/call/elsewhere.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
@@ -15,8 +18,12 @@
 #include "store/level.h"
 #include "store/network/ui_site.h"
 
+#include <sys/param.h>
+
 enum {
     WEBHOOK_SECRET_BYTES = 24,
+    OUTPUT_LEVEL = 12, /* the feature level from which a leader answers git.list for other nodes */
+    PROGRESS_MAX = 200,
 };
 
 /* A git.add or git.set that is being answered. */
@@ -344,7 +351,54 @@ void api_git_webhook(struct api_call *c, const void *request)
     submit(s, prepare_webhook(s, request, &err), &err);
 }
 
-/* --- the rest --------------------------------------------------------------------------------- */
+/* --- list ------------------------------------------------------------------------------------- */
+
+/* Returns true if @stack is being deployed. */
+static bool add_output(struct daemon *d, bool is_whole, struct git_stack_info *stack)
+{
+    if (stack->state != GIT_DEPLOYING)
+        return false;
+    cleanup_free char *output = d->gitops ? gitops_output(d->gitops, stack->name) : NULL;
+    const char *end = output ? strrchr(output, '\n') : NULL, *line = end;
+    while (line && line > output && line[-1] != '\n')
+        line--;
+    if (line && !stack->progress)
+        stack->progress = str_printf("%.*s", (int)MIN(end - line, PROGRESS_MAX), line);
+    if (is_whole)
+        stack->output = steal(&output);
+    return true;
+}
+
+/* A git.list whose answer from the state waits for a better one. */
+struct listing {
+    struct api_call *call;
+    struct git_list_reply reply;
+};
+
+static void on_leader_listed(void *arg, const struct err *failed, const struct reply *reply)
+{
+    cleanup_free struct listing *l = arg;
+    struct err err;
+    if (failed->code == 0 && reply_get_err(reply, &err) == 0)
+        api_reply_encoded(l->call, reply->body);
+    else
+        api_reply(l->call, &l->reply);
+    record_release(&git_list_reply_type, &l->reply);
+}
+
+/* Only the leader has the output of the deploys under way. */
+static void ask_leader(struct api_call *c, const void *request, struct git_list_reply *own)
+{
+    struct daemon *d = c->daemon;
+    const int64_t leader = consensus_leader(d->consensus);
+    if (c->from != 0 || leader == 0 || leader == d->id || store_level(d->store) < OUTPUT_LEVEL) {
+        api_reply(c, own);
+        return;
+    }
+    call_also_ask(c, leader, request, 0, on_leader_listed,
+                  mem_copy(&(struct listing){c, *own}, sizeof(struct listing)));
+    *own = (struct git_list_reply){0};
+}
 
 void api_git_list(struct api_call *c, const void *request)
 {
@@ -353,24 +407,33 @@ void api_git_list(struct api_call *c, const void *request)
     struct daemon *d = c->daemon;
     struct git_source *rows;
     struct err err;
+    bool is_deploying = false;
     size_t n;
     store_list(d->store, TABLE_GIT_SOURCE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++) {
         if (*name && !str_equal(rows[i].name, name))
             continue;
-        git_describe_source(d->store, &rows[i], daemon_now_ms(d), *name, &LIST_ADD(reply.sources));
+        struct git_source_info *source = &LIST_ADD(reply.sources);
+        git_describe_source(d->store, &rows[i], daemon_now_ms(d), *name, source);
+        is_deploying |= add_output(d, *name, &source->stack);
+        for (size_t k = 0; k < source->previews_n; k++)
+            is_deploying |= add_output(d, *name, &source->previews[k]);
     }
     record_free_list(&git_source_type, rows, n);
     api_filter(c, &reply);
     if (*name && reply.sources_n == 0 && no_such_source(name, &err) < 0)
         api_fail(c, &err);
+    else if (is_deploying)
+        ask_leader(c, request, &reply);
     else
         api_reply(c, &reply);
 }
 
+/* --- the rest --------------------------------------------------------------------------------- */
+
 static void act(struct api_call *c, const struct name_request *r, enum git_action action)
 {
-    api_propose(c, CHANGE_GIT_ACT, &(struct change_git_act){r->name, action});
+    api_propose(c, CHANGE_GIT_ACT, &(struct change_git_act){r->name, .action = action});
 }
 
 void api_git_sync(struct api_call *c, const void *request)

@@ -18,6 +18,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <time.h>
@@ -27,7 +28,7 @@
 enum {
     UPLOAD_PIECE_MAX = 1 << 20,
     UPLOAD_ID_BYTES = 8,
-    UPLOADS_MAX = 16,     /* at a time */
+    UPLOADS_MAX = 32,     /* at a time, of all tenants */
     UPLOAD_IDLE_S = 3600, /* without a further piece so long: given up */
     UPLOAD_GONE_MS = 3 * UPLOAD_BEAT_MS,
     UPLOAD_LOOK_MS = 500,
@@ -43,24 +44,67 @@ static bool upload_id_is_valid(const char *id)
     return hex_decode(str_or_empty(id), raw, sizeof(raw));
 }
 
-/* Delete what nobody goes on with (all of it at the start of the daemon) and count the others. */
-static size_t clean_uploads(const char *dir, bool all)
+/* Delete what nobody goes on with (all of it at the start of the daemon). */
+static void clean_uploads(const char *dir, bool all)
 {
     DIR *d = opendir(dir);
-    size_t n = 0;
     if (!d)
-        return 0;
+        return;
     for (struct dirent *e; (e = readdir(d));) {
         struct stat st;
-        if (!upload_id_is_valid(e->d_name) || fstatat(dirfd(d), e->d_name, &st, 0) < 0)
-            continue;
-        if (all || time(NULL) - st.st_mtime > UPLOAD_IDLE_S)
+        if (upload_id_is_valid(e->d_name) && fstatat(dirfd(d), e->d_name, &st, 0) == 0 &&
+            (all || time(NULL) - st.st_mtime > UPLOAD_IDLE_S))
             unlinkat(dirfd(d), e->d_name, 0);
-        else
-            n++;
     }
     closedir(d);
-    return n;
+}
+
+/* Who began each upload. A place is free again once its file is gone, whoever has used that up. Of
+ * this process; workers only. */
+static struct upload_place {
+    char id[2 * UPLOAD_ID_BYTES + 1]; /* "" for none */
+    struct tenant tenant;
+} places[UPLOADS_MAX];
+static pthread_mutex_t places_lock = PTHREAD_MUTEX_INITIALIZER;
+
+/* With the lock. Returns NULL if @tenant has its share. */
+static struct upload_place *find_place(const char *dir, const struct tenant *tenant)
+{
+    struct upload_place *vacant = NULL;
+    size_t taken = 0, held = 0;
+    for (struct upload_place *p = places; p < places + UPLOADS_MAX; p++) {
+        cleanup_free char *path = str_printf("%s/%s", dir, p->id);
+        if (!*p->id || !file_exists(path)) {
+            vacant = p;
+            continue;
+        }
+        taken++;
+        held += str_equal(p->tenant.name, tenant->name);
+    }
+    return fair_share_allows(UPLOADS_MAX, taken, held) ? vacant : NULL;
+}
+
+/* Create the empty file of the upload @id, if there is a place for it. */
+static int begin_upload(const char *dir, const char *id, const struct tenant *tenant,
+                        struct err *err)
+{
+    cleanup_free char *path = str_printf("%s/%s", dir, id);
+    clean_uploads(dir, false);
+    pthread_mutex_lock(&places_lock);
+    struct upload_place *place = find_place(dir, tenant);
+    cleanup_close int fd = place ? open(path, O_WRONLY | O_CLOEXEC | O_CREAT | O_EXCL, 0600) : -1;
+    const int failure = errno;
+    if (fd >= 0) {
+        str_fill(place->id, sizeof(place->id), id);
+        place->tenant = *tenant;
+    }
+    pthread_mutex_unlock(&places_lock);
+    if (!place)
+        return err_set(err, ERR_BUSY,
+                       "too many uploads in progress (limit %d per node, at most %d per token); "
+                       "try again",
+                       UPLOADS_MAX, UPLOADS_MAX / 2);
+    return fd < 0 ? err_errno(err, failure, "upload") : 0;
 }
 
 /* An upload whose caller says regularly that it is there. */
@@ -133,12 +177,9 @@ void api_clean_uploads(struct daemon *d)
     clean_uploads(dir, true);
 }
 
-static int check_room(const char *dir, bool first, int64_t received, struct err *err)
+static int check_room(const char *dir, int64_t received, struct err *err)
 {
     struct statvfs fs;
-    if (first && clean_uploads(dir, false) >= UPLOADS_MAX)
-        return err_set(err, ERR_BUSY, "too many archive uploads in progress (limit %d); try again",
-                       UPLOADS_MAX);
     if (statvfs(dir, &fs) < 0)
         return err_errno(err, errno, "stat %s", dir);
     if ((uint64_t)fs.f_bavail * fs.f_frsize < UPLOAD_LEAVES_FREE)
@@ -150,11 +191,9 @@ static int check_room(const char *dir, bool first, int64_t received, struct err 
     return 0;
 }
 
-static int write_piece(const char *path, const struct upload_request *r, bool first,
-                       struct err *err)
+static int write_piece(const char *path, const struct upload_request *r, struct err *err)
 {
-    cleanup_close int fd =
-        open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | (first ? O_CREAT | O_EXCL : 0), 0600);
+    cleanup_close int fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
     struct stat st;
     if (fd < 0 && errno == ENOENT)
         return err_set(err, ERR_NOTFOUND,
@@ -179,6 +218,7 @@ struct piece {
     struct upload_request request;
     char id[2 * UPLOAD_ID_BYTES + 1];
     bool first;
+    struct tenant tenant; /* if it is the first */
     struct err err;
 };
 
@@ -189,8 +229,9 @@ static void work_piece(void *arg)
     cleanup_free char *path = str_printf("%s/%s", dir, p->id);
     struct stat st;
     const int64_t received = stat(path, &st) == 0 ? st.st_size : 0;
-    if (file_mkdirs(dir, 0700, &p->err) == 0 && check_room(dir, p->first, received, &p->err) == 0)
-        write_piece(path, &p->request, p->first, &p->err);
+    if (file_mkdirs(dir, 0700, &p->err) == 0 && check_room(dir, received, &p->err) == 0 &&
+        (!p->first || begin_upload(dir, p->id, &p->tenant, &p->err) == 0))
+        write_piece(path, &p->request, &p->err);
     /* No client goes on after this, and the part would keep the disk full for an hour. */
     if (p->err.code == ERR_NOSPACE)
         unlink(path);
@@ -226,7 +267,9 @@ void api_upload(struct api_call *c, const void *request)
     record_copy(&upload_request_type, r, &p->request);
     random_bytes(raw, sizeof(raw));
     hex_encode(raw, sizeof(raw), p->id);
-    if (!first)
+    if (first)
+        p->tenant = tenant_of_token(c->daemon->store, &c->caller.token);
+    else
         str_fill(p->id, sizeof(p->id), r->id);
     attend(c->daemon, p->id, false); /* the caller cannot beat while it waits for the disk */
     daemon_job(c->daemon, POOL_CALLS, work_piece, done_piece, p);

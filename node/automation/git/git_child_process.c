@@ -24,17 +24,10 @@ struct git_task *git_task_new(struct gitops *g, enum git_job_kind kind)
     struct git_task *t = mem_alloc(1, sizeof(*t));
     t->gitops = g;
     t->order.kind = kind;
+    check(pthread_mutex_init(&t->lock, NULL) == 0);
     t->next = g->tasks;
     g->tasks = t;
     return t;
-}
-
-size_t git_task_count(const struct gitops *g, bool polls)
-{
-    size_t n = 0;
-    for (const struct git_task *t = g->tasks; t; t = t->next)
-        n += (t->order.kind == GIT_JOB_POLL) == polls;
-    return n;
 }
 
 bool git_task_is_canceled(const struct git_task *t)
@@ -54,6 +47,8 @@ void git_task_end(struct git_task *t)
     record_release(&git_order_type, &t->order);
     record_release(&git_answer_type, &t->answer);
     record_free_list(&git_source_type, t->sources, t->sources_n);
+    buf_release(&t->output);
+    pthread_mutex_destroy(&t->lock);
     free(t);
     gitops_wake(g);
 }
@@ -105,6 +100,26 @@ static char *tail_of(const struct buf *output)
     return buf_take(&tail);
 }
 
+char *git_task_output(struct git_task *t)
+{
+    pthread_mutex_lock(&t->lock);
+    char *tail = tail_of(&t->output);
+    pthread_mutex_unlock(&t->lock);
+    return tail;
+}
+
+/* One byte more is kept, by which tail_of() knows whether the first line is whole. */
+static void on_output(void *arg, struct buf *piece)
+{
+    struct git_task *t = arg;
+    pthread_mutex_lock(&t->lock);
+    buf_append(&t->output, piece->data, piece->len);
+    if (t->output.len > GIT_LOG_MAX + 1)
+        buf_consume(&t->output, t->output.len - (GIT_LOG_MAX + 1));
+    pthread_mutex_unlock(&t->lock);
+    buf_reset(piece);
+}
+
 /* A deploy ends itself with an alarm, because only it knows when it waits for a backup. */
 static int64_t timeout_ms_of(enum git_job_kind kind)
 {
@@ -127,7 +142,8 @@ static void work(void *arg)
         &(struct process){.argv = (const char *[]){"wherry", "git-job", NULL},
                           .program = "/proc/self/exe",
                           .normal_priority = true},
-        &(struct process_io){&order, &answer, &output, .max_bytes = OUTPUT_MAX},
+        &(struct process_io){&order, &answer, &output, .max_bytes = OUTPUT_MAX,
+                             .on_errors = on_output, .arg = t},
         &(struct process_limits){timeout_ms_of(t->order.kind), &t->cancel, .kill_group = true},
         &err);
     if (rv == 0)
@@ -143,12 +159,12 @@ static void work(void *arg)
                                     rv);
     outcome->retry |= rv != 0;
     free(outcome->log);
-    outcome->log = tail_of(&output);
+    outcome->log = git_task_output(t);
 }
 
 void git_task_run(struct git_task *t, job_done_cb done)
 {
     struct daemon *d = t->gitops->daemon;
-    _Static_assert(GIT_POLLS_AT_ONCE + GIT_DEPLOYS_AT_ONCE <= POOL_GIT_THREADS, "no job waits");
+    _Static_assert(GIT_POLLS_AT_ONCE + GIT_PROCESSES_AT_ONCE <= POOL_GIT_THREADS, "no job waits");
     daemon_job(d, POOL_GIT, work, done, t);
 }

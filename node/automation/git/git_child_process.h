@@ -12,13 +12,16 @@
 #ifndef WHERRY_NODE_AUTOMATION_GIT_GIT_CHILD_PROCESS_H
 #define WHERRY_NODE_AUTOMATION_GIT_GIT_CHILD_PROCESS_H
 
+#include "base/buf.h"
 #include "cluster/api/git_job.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
+#include "store/git/git_queue.h"
+
+#include <pthread.h>
 
 enum {
     GIT_POLLS_AT_ONCE = 8,
-    GIT_DEPLOYS_AT_ONCE = 4, /* each deploy keeps a checkout in memory */
 };
 
 struct git_task {
@@ -30,8 +33,11 @@ struct git_task {
     int64_t token_id;           /* the id of the API token of a deploy, once the deploy has begun */
     struct git_source *sources; /* the sources that a poll covers, as they were when it began */
     size_t sources_n;
-    size_t proposals; /* the number of proposals that have not finished */
-    bool is_yield;    /* the task runs no child, and only stops a preview to free quota */
+    size_t proposals;     /* the number of proposals that have not finished */
+    bool is_yield;        /* the task runs no child, and only stops a preview to free quota */
+    struct tenant tenant; /* whose share of the places it counts against */
+    pthread_mutex_t lock; /* for @output */
+    struct buf output;    /* the end of what the child has printed so far */
 };
 
 /* When the work for the row @id (a git source or one of its stacks) is due next, by
@@ -51,7 +57,8 @@ struct gitops {
     int64_t hold_ms; /* after a failed proposal, no work is done before this time */
     /* Before this time, no further preview is stopped because of measured resource usage. */
     int64_t yield_ms;
-    int64_t wake_ms; /* the time of the next step, which is worked out during a step */
+    int64_t wake_ms;        /* the time of the next step, which is worked out during a step */
+    struct git_queue queue; /* the places that @tasks have; valid only during a step */
 };
 
 /* Create a task of @kind, and add it to g->tasks. */
@@ -73,8 +80,8 @@ void git_task_end(struct git_task *t);
 /* Return true if @t was canceled or the daemon is stopping, so that the result is not needed. */
 bool git_task_is_canceled(const struct git_task *t);
 
-/* Count the tasks that are polls if @polls is true, and all other tasks if it is false. */
-size_t git_task_count(const struct gitops *g, bool polls);
+/* Return the last whole lines that the child of @t has printed so far, as a new string. */
+char *git_task_output(struct git_task *t);
 
 /* Return a pointer to the time at which work for row @id is due, which is 0 at first. The pointer
  * is valid until the next call. */

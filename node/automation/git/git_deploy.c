@@ -5,6 +5,7 @@
 #include "base/net/hostport.h"
 #include "cluster/pki/identity.h"
 #include "node/automation/git/git_child_process.h"
+#include "node/automation/git/gitops.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/security/trust/git_credentials.h"
@@ -36,6 +37,8 @@ static struct git_task *task_for(struct gitops *g, enum git_job_kind kind,
 {
     struct git_task *t = git_task_new(g, kind);
     record_copy(&git_stack_type, row, &t->order.stack);
+    t->tenant = tenants_find(&g->queue.tenants, row->source);
+    git_queue_take(&g->queue, &t->tenant, kind == GIT_JOB_DEPLOY && !row->applied);
     return t;
 }
 
@@ -100,21 +103,12 @@ static void begin_deploy(struct gitops *g, const struct git_source *source,
                    NULL, PROPOSE_TIMEOUT_MS, on_begun, t);
 }
 
-/* A preview inherits production's grants, and gets what production leaves of the quota. */
-static bool awaits_production(struct store *store, const struct git_stack *row)
-{
-    cleanup_of(git_stack) struct git_stack own = {0};
-    return git_stack_is_preview(row) &&
-           store_find(store, TABLE_GIT_STACK, row->source, &own) == 0 &&
-           *str_or_empty(own.commit) && !own.applied && own.state <= GIT_DEPLOYING;
-}
-
 static bool needs_deploy(struct gitops *g, const struct git_source *source,
                          const struct git_stack *row)
 {
     /* The poll that was asked for may bring a newer commit. */
     if (!*str_or_empty(row->commit) || !*str_or_empty(source->listing) ||
-        source->requests != source->answered || awaits_production(g->daemon->store, row))
+        source->requests != source->answered || git_stack_awaits_production(g->daemon->store, row))
         return false;
     cleanup_free char *work =
         git_stack_awaited_work(g->daemon->store, row, daemon_now_ms(g->daemon));
@@ -228,14 +222,24 @@ void git_stack_step(struct gitops *g, const struct git_source *source, const str
         atomic_store(&t->cancel, true);
     if (t || row->state == GIT_EXPIRED)
         return;
-    if (!source && row->state == GIT_DEPLOYING)
+    if (!source && row->state == GIT_DEPLOYING) {
         abandon(g, row);
-    else if (git_task_count(g, false) >= GIT_DEPLOYS_AT_ONCE)
-        return;
-    else if (row->state == GIT_REMOVING)
-        remove_preview(g, row);
-    else if (source && git_stack_is_preview(row) && has_come(g, git_preview_expiry_ms(source, row)))
+    } else if (row->state == GIT_REMOVING) {
+        if (!git_queue_obstacle(&g->queue, row))
+            remove_preview(g, row);
+    } else if (source && git_stack_is_preview(row) &&
+               has_come(g, git_preview_expiry_ms(source, row))) {
         expire(g, row);
-    else if (source && needs_deploy(g, source, row))
+    } else if (source && needs_deploy(g, source, row) && !git_queue_obstacle(&g->queue, row)) {
         begin_deploy(g, source, row);
+    }
+}
+
+char *gitops_output(struct gitops *g, const char *stack)
+{
+    cleanup_of(git_stack) struct git_stack row = {0};
+    if (store_find(g->daemon->store, TABLE_GIT_STACK, stack, &row) < 0 || !row.token_id)
+        return NULL;
+    struct git_task *t = task_of(g, &row);
+    return t && t->token_id == row.token_id ? git_task_output(t) : NULL;
 }

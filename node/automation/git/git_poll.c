@@ -90,6 +90,7 @@ static void start_poll(struct gitops *g, const struct git_source *due,
 {
     struct git_task *t = git_task_new(g, GIT_JOB_POLL);
     struct err err;
+    t->tenant = tenants_find(&g->queue.tenants, due->name);
     record_copy(&git_source_type, due, &LIST_ADD(t->sources));
     if (describe_access(g->daemon, due, &t->order, &err) < 0) {
         t->answer.outcome.error = str_copy(err.msg);
@@ -109,6 +110,17 @@ static void start_poll(struct gitops *g, const struct git_source *due,
     git_task_run(t, on_polled);
 }
 
+static bool has_room(struct gitops *g, const struct git_source *source, size_t places)
+{
+    const struct tenant tenant = tenants_find(&g->queue.tenants, source->name);
+    size_t taken = 0, held = 0;
+    for (const struct git_task *t = g->tasks; t; t = t->next) {
+        taken += t->order.kind == GIT_JOB_POLL;
+        held += t->order.kind == GIT_JOB_POLL && str_equal(t->tenant.name, tenant.name);
+    }
+    return fair_share_allows(places, taken, held);
+}
+
 /* Requests come first, and routine polls of servers that hang must leave them a place. The rest
  * goes by the longest wait. */
 static const struct git_source *next_due(struct gitops *g, const struct git_source *sources,
@@ -116,14 +128,15 @@ static const struct git_source *next_due(struct gitops *g, const struct git_sour
 {
     const struct git_source *oldest = NULL;
     int64_t oldest_ms = INT64_MAX;
-    size_t running = git_task_count(g, true);
-    for (size_t i = 0; i < n && running < GIT_POLLS_AT_ONCE; i++) {
+    for (size_t i = 0; i < n; i++) {
         int64_t at_ms = *gitops_due(g, sources[i].id);
         if (is_being_polled(g, &sources[i]))
             continue;
-        if (sources[i].requests != sources[i].answered)
+        if (sources[i].requests != sources[i].answered &&
+            has_room(g, &sources[i], GIT_POLLS_AT_ONCE))
             return &sources[i];
-        if (gitops_is_due(g, at_ms) && at_ms < oldest_ms && running < GIT_POLLS_AT_ONCE / 2) {
+        if (gitops_is_due(g, at_ms) && at_ms < oldest_ms &&
+            has_room(g, &sources[i], GIT_POLLS_AT_ONCE / 2)) {
             oldest = &sources[i];
             oldest_ms = at_ms;
         }

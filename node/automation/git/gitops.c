@@ -68,6 +68,31 @@ static bool may_have_to_yield(struct store *store)
            store_count(store, TABLE_GIT_STACK) > store_count(store, TABLE_GIT_SOURCE);
 }
 
+/* A deploy drops its checkout once its commit is applied. */
+static void count_places(struct gitops *g)
+{
+    struct store *store = g->daemon->store;
+    git_queue_init(&g->queue, store);
+    for (const struct git_task *t = g->tasks; t; t = t->next) {
+        cleanup_of(git_stack) struct git_stack row = {0};
+        if (t->order.kind == GIT_JOB_POLL)
+            continue;
+        store_get(store, TABLE_GIT_STACK, t->order.stack.id, &row);
+        git_queue_take(&g->queue, &t->tenant, t->order.kind == GIT_JOB_DEPLOY && !row.applied);
+    }
+}
+
+/* Previews get the places that production leaves. Otherwise the longest wait goes first. */
+static int compare_turns(const void *left, const void *right)
+{
+    const struct git_stack *a = left, *b = right;
+    if (git_stack_is_preview(a) != git_stack_is_preview(b))
+        return git_stack_is_preview(a) ? 1 : -1;
+    if (a->since_ms != b->since_ms)
+        return a->since_ms < b->since_ms ? -1 : 1;
+    return (a->id > b->id) - (a->id < b->id);
+}
+
 static void step_all(struct gitops *g)
 {
     struct git_source *sources;
@@ -77,19 +102,19 @@ static void step_all(struct gitops *g)
     store_list(g->daemon->store, TABLE_GIT_STACK, BY_NONE, 0, &rows, &rows_n);
     sources_n = keep_active(g->daemon, sources, sources_n);
     forget_deleted(g, sources, sources_n, rows, rows_n);
+    count_places(g);
     git_polls_step(g, sources, sources_n);
-    /* Previews get the places that production leaves. */
-    for (int previews = 0; previews <= 1; previews++)
-        for (size_t i = 0; i < rows_n; i++) {
-            size_t k = 0;
-            if (git_stack_is_preview(&rows[i]) != previews)
-                continue;
-            while (k < sources_n && !str_equal(sources[k].name, rows[i].source))
-                k++;
-            git_stack_step(g, k < sources_n ? &sources[k] : NULL, &rows[i]);
-        }
+    if (rows_n > 0)
+        qsort(rows, rows_n, sizeof(*rows), compare_turns);
+    for (size_t i = 0; i < rows_n; i++) {
+        size_t k = 0;
+        while (k < sources_n && !str_equal(sources[k].name, rows[i].source))
+            k++;
+        git_stack_step(g, k < sources_n ? &sources[k] : NULL, &rows[i]);
+    }
     if (may_have_to_yield(g->daemon->store))
         git_previews_yield(g, rows, rows_n);
+    git_queue_release(&g->queue);
     record_free_list(&git_source_type, sources, sources_n);
     record_free_list(&git_stack_type, rows, rows_n);
 }

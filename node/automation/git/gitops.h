@@ -24,4 +24,8 @@ void gitops_start(struct daemon *d);
 /* Have @g look for due polls and deploys soon, unless it has no stacks and no running work. */
 void gitops_wake(struct gitops *g);
 
+/* Return the end of the output of the deploy that this node is running for @stack, as a new string,
+ * or NULL if there is none. */
+char *gitops_output(struct gitops *g, const char *stack);
+
 #endif

@@ -18,7 +18,7 @@
 
 enum {
     KEPT = 32,
-    RUNNING_MAX = 32,
+    RUNNING_MAX = 64, /* of all tenants */
     FORWARD_MS = 30000,
     FORWARD_EXTRA_MS = 10000,
     ID_BYTES = 8,
@@ -29,6 +29,7 @@ enum {
 struct entry {
     struct container_job job; /* first: the workers' view */
     struct entry *next;
+    struct tenant tenant;
     char id[2 * ID_BYTES + 1];
     const struct record_type *type; /* of the request */
     const atomic_bool *giving_up;   /* the daemon's */
@@ -97,12 +98,14 @@ int64_t container_job_room(const struct container_job *job)
     return (int64_t)((uint64_t)fs.f_bavail * fs.f_frsize) - LEAVES_FREE;
 }
 
-static int check_room(struct err *err)
+static int check_room(const struct tenant *tenant, struct err *err)
 {
-    size_t n = 0;
-    for (const struct entry *e = entries; e; e = e->next)
+    size_t n = 0, held = 0;
+    for (const struct entry *e = entries; e; e = e->next) {
         n += !e->done;
-    if (n < RUNNING_MAX)
+        held += !e->done && str_equal(e->tenant.name, tenant->name);
+    }
+    if (fair_share_allows(RUNNING_MAX, n, held))
         return 0;
     return err_set(err, ERR_BUSY, "%zu copies and commits are already in progress: try again", n);
 }
@@ -127,11 +130,13 @@ void container_job_start(struct api_call *c, const void *request,
         api_fail_with(c, ERR_INVALID, "invalid upload ID");
         return;
     }
-    if (check_room(&err) < 0 || (writes && file_mkdirs(dir, 0700, &err) < 0)) {
+    const struct tenant tenant = tenant_of_token(d->store, &c->caller.token);
+    if (check_room(&tenant, &err) < 0 || (writes && file_mkdirs(dir, 0700, &err) < 0)) {
         api_fail(c, &err);
         return;
     }
     struct entry *e = mem_alloc(1, sizeof(*e));
+    e->tenant = tenant;
     e->job.runtime = d->runtime;
     if (target)
         e->job.target = *target;

@@ -157,7 +157,7 @@ static bool has_room(const struct sessions *all, const char *owner)
     size_t n = 0;
     for (const struct session *s = all->list; s; s = s->next)
         n += str_equal(s->owner, owner);
-    return all->n < SESSIONS_MAX && n < SESSIONS_EACH_MAX;
+    return fair_share_allows(SESSIONS_MAX, all->n, n) && n < SESSIONS_EACH_MAX;
 }
 
 static struct session *begin(struct sessions *all, struct api_call *c, const char *id)

@@ -235,7 +235,8 @@ static bool has_room(const struct tunnels *all, const char *owner)
     size_t n = 0;
     for (const struct tunnel *t = all->list; t; t = t->next)
         n += str_equal(t->owner, owner) ? t->connections_n + 1 : 0;
-    return all->connections_n < TUNNEL_CONNECTIONS_MAX && n < TUNNEL_CONNECTIONS_EACH_MAX;
+    return fair_share_allows(TUNNEL_CONNECTIONS_MAX, all->connections_n, n) &&
+           n < TUNNEL_CONNECTIONS_EACH_MAX;
 }
 
 static void tick(void *self)

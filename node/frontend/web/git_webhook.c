@@ -158,8 +158,8 @@ static void on_data_end(void *arg)
     } else if (!refuse_if_unavailable(hook->daemon, hook->request)) {
         hook->proposing = true;
         propose_change(hook->daemon->member->propose, CHANGE_GIT_ACT,
-                       &(struct change_git_act){hook->name, GIT_POLL}, NULL, PROPOSE_TIMEOUT_MS,
-                       on_proposed, hook);
+                       &(struct change_git_act){hook->name, .action = GIT_POLL}, NULL,
+                       PROPOSE_TIMEOUT_MS, on_proposed, hook);
         return;
     }
     webhook_free(hook);

@@ -13,22 +13,32 @@
 #include "node/image/local/daemon_state_for_images.h"
 #include "node/security/auth/image_rights.h"
 #include "runtime/builder/builder.h"
+#include "runtime/swap/swap_out.h"
 #include "store/network/egress.h"
 #include "store/network/outside_use.h"
 
 #include <pthread.h>
 #include <unistd.h>
+#include <utlist.h>
 
 enum {
-    WAITING_MAX = 16,
-    KEPT = 4,               /* jobs after their end */
-    OUTPUT_MAX = 512 << 10, /* bytes that the caller has not read yet */
+    PLACES = 32,             /* for jobs that wait, run, or have a result that was not read yet */
+    KEPT = 4,                /* further jobs, whose last reply may have been lost */
+    MEMORY_EACH = 1 << 30,   /* bytes that should be available for each build that runs */
+    MEMORY_WAIT_MS = 300000, /* after that a build starts anyway, since the others may hang */
+    OUTPUT_MAX = 512 << 10,  /* bytes that the caller has not read yet */
     AGENT_LOOK_US = 5000,
     COPY_MS = 5000,
 };
 
+enum phase {
+    WAITING,
+    RUNNING,
+    DONE,
+};
+
 struct build_job {
-    struct build_job *next;
+    struct build_job *prev, *next;
     struct daemon *daemon; /* the worker uses only its runtime and giving_up */
     struct exchanges *exchanges;
     char id[33];
@@ -45,7 +55,11 @@ struct build_job {
     size_t nodes_n;
     int64_t now_ms;
     int64_t second; /* the node that gets a copy of the image; 0: none */
-    bool done;      /* loop only; after it the loop reads the next two */
+    struct tenant tenant;
+    const char *obstacle; /* what it was last told to wait for */
+    int64_t since_ms;     /* when it entered @phase */
+    bool is_collected;    /* its caller has the result, or has canceled it and wants none */
+    enum phase phase;     /* loop only; once it is DONE the loop reads the next two */
     struct build_result result;
     struct err err;
     pthread_mutex_t lock; /* for the rest */
@@ -57,7 +71,7 @@ struct build_job {
     struct buf *agent_message; /* the worker's, while it waits for the answer */
 };
 
-/* Newest first. Of this process: one daemon a process. */
+/* Oldest first. Of this process: one daemon a process. */
 static struct build_job *jobs;
 
 /* --- on the worker ---------------------------------------------------------------------------- */
@@ -152,29 +166,105 @@ static void work(void *arg)
 
 /* --- on the loop ------------------------------------------------------------------------------ */
 
+static void job_free(struct build_job *job)
+{
+    pthread_mutex_destroy(&job->lock);
+    build_result_cleanup(&job->result);
+    buf_release(&job->output);
+    egress_rule_release(&job->egress);
+    record_release(&image_rights_type, &job->images);
+    free(job->nodes);
+    free(job->closed);
+    free(job->name);
+    free(job);
+}
+
+/* Only the loop writes until_ms. */
+static bool has_place(const struct build_job *job)
+{
+    return job->phase != DONE || (!job->is_collected && clock_boot_ms() < job->until_ms);
+}
+
+static void forget_old(void)
+{
+    struct build_job *job, *next;
+    size_t old = 0;
+    DL_FOREACH(jobs, job)
+    old += !has_place(job);
+    DL_FOREACH_SAFE(jobs, job, next)
+    {
+        if (old <= KEPT || has_place(job))
+            continue;
+        old--;
+        DL_DELETE(jobs, job);
+        job_free(job);
+    }
+}
+
+static void finish(struct build_job *job)
+{
+    log_info("build", "%.100s: %s", job->name, job->err.code ? job->err.msg : job->result.image);
+    job->phase = DONE;
+    build_order_cleanup(&job->order);
+}
+
+/* Return what keeps the waiting @job from running, or NULL. */
+static const char *find_obstacle(const struct build_job *job)
+{
+    size_t running = 0, held = 0;
+    for (const struct build_job *other = jobs; other; other = other->next) {
+        if (other->phase != RUNNING)
+            continue;
+        if (str_equal(other->stack, job->stack))
+            return "an earlier build of the same stack";
+        running++;
+        held += str_equal(other->tenant.name, job->tenant.name);
+    }
+    if (!fair_share_allows(BUILDER_LANES, running, held))
+        return held > 0 ? "other builds of the same source or token, which have used up its share"
+                        : "other builds, which have taken all places";
+    if (running == 0 || clock_boot_ms() - job->since_ms >= MEMORY_WAIT_MS)
+        return NULL;
+    /* Those that run may not have taken their memory yet. */
+    const int64_t needed = (int64_t)(running + 1) * MEMORY_EACH;
+    return memory_room_read(job->daemon->runtime).available_bytes < needed
+               ? "memory, which other builds may need, but for at most five minutes"
+               : NULL;
+}
+
+static void on_done(void *arg);
+
+/* Start or end the jobs that need not wait any longer. Their callers read all the time, so this
+ * needs no timer. */
+static void step(struct daemon *d)
+{
+    _Static_assert((int)BUILDER_LANES == POOL_BUILDS_THREADS, "no job waits for a thread");
+    for (struct build_job *job = jobs; job; job = job->next) {
+        if (job->phase != WAITING)
+            continue;
+        if (d->stopping || !is_wanted(job)) {
+            err_set(&job->err, ERR_CANCELED, "the build was canceled");
+            finish(job);
+            continue;
+        }
+        const char *obstacle = find_obstacle(job);
+        if (!obstacle) {
+            job->phase = RUNNING;
+            job->since_ms = clock_boot_ms();
+            daemon_job(d, POOL_BUILDS, work, on_done, job);
+        } else if (obstacle != job->obstacle) {
+            buf_printf(&job->output, "waiting on %s for %s\n", d->name, obstacle);
+        }
+        job->obstacle = obstacle;
+    }
+}
+
 static void on_done(void *arg)
 {
     struct build_job *job = arg;
-    size_t kept = 0;
-    log_info("build", "%.100s: %s", job->name, job->err.code ? job->err.msg : job->result.image);
-    job->done = true;
-    build_order_cleanup(&job->order);
-    for (struct build_job **link = &jobs; (job = *link);) {
-        if (!job->done || ++kept <= KEPT) {
-            link = &job->next;
-            continue;
-        }
-        *link = job->next;
-        pthread_mutex_destroy(&job->lock);
-        build_result_cleanup(&job->result);
-        buf_release(&job->output);
-        egress_rule_release(&job->egress);
-        record_release(&image_rights_type, &job->images);
-        free(job->nodes);
-        free(job->closed);
-        free(job->name);
-        free(job);
-    }
+    finish(job);
+    step(job->daemon);
+    forget_old();
 }
 
 static void close_prefix(struct build_job *job, const char *text)
@@ -273,19 +363,25 @@ const char *build_job_start(struct daemon *d, const struct caller *caller,
                             const struct egress_rule *rule)
 {
     unsigned char raw[16];
-    size_t waiting = 0;
-    for (const struct build_job *other = jobs; other; other = other->next)
-        waiting += !other->done;
-    if (waiting >= WAITING_MAX)
+    const struct tenant tenant = tenant_of_stack(d->store, order->stack);
+    size_t taken = 0, held = 0;
+    step(d);
+    forget_old();
+    for (const struct build_job *other = jobs; other; other = other->next) {
+        taken += has_place(other);
+        held += has_place(other) && str_equal(other->tenant.name, tenant.name);
+    }
+    if (!fair_share_allows(PLACES, taken, held))
         return NULL;
     struct build_job *job = mem_alloc(1, sizeof(*job));
-    *job = (struct build_job){.next = jobs,
+    *job = (struct build_job){.tenant = tenant,
+                              .since_ms = clock_boot_ms(),
                               .daemon = d,
                               .exchanges = blobs_exchanges(d->images->blobs),
                               .name = str_copy(name),
                               .now_ms = daemon_now_ms(d),
                               .until_ms = clock_boot_ms() + BUILD_SILENT_MS};
-    jobs = job;
+    DL_APPEND(jobs, job);
     check(pthread_mutex_init(&job->lock, NULL) == 0);
     random_bytes(raw, sizeof(raw));
     hex_encode(raw, sizeof(raw), job->id);
@@ -296,10 +392,7 @@ const char *build_job_start(struct daemon *d, const struct caller *caller,
     join_network(job, d->store);
     look_at_members(job, d);
     apply_egress_rule(job, d->store, rule);
-    if (waiting > 0)
-        buf_printf(&job->output, "waiting for %zu earlier build%s on %s\n", waiting,
-                   waiting == 1 ? "" : "s", d->name);
-    daemon_job(d, POOL_BUILDS, work, on_done, job);
+    step(d);
     return job->id;
 }
 
@@ -336,7 +429,10 @@ bool build_job_read(struct build_job *job, const struct build_read_request *requ
         bytes_set(&ret->agent_request, job->agent_message->data, job->agent_message->len);
     }
     pthread_mutex_unlock(&job->lock);
-    if (job->done) {
+    if (job->phase == WAITING)
+        step(job->daemon);
+    job->is_collected |= request->cancel || job->phase == DONE;
+    if (job->phase == DONE) {
         ret->done = true;
         ret->code = -job->err.code;
         ret->message = str_copy(job->err.msg);
@@ -345,4 +441,27 @@ bool build_job_read(struct build_job *job, const struct build_read_request *requ
         record_copy(&build_result_type, &job->result, &ret->result);
     }
     return ret->done || *ret->lines || ret->agent_number;
+}
+
+size_t build_jobs_cancel(struct daemon *d, const char *stack)
+{
+    size_t n = 0;
+    for (struct build_job *job = jobs; job; job = job->next) {
+        if (job->phase == DONE || !str_equal(job->stack, stack))
+            continue;
+        pthread_mutex_lock(&job->lock);
+        n += !job->canceled;
+        job->canceled = true;
+        pthread_mutex_unlock(&job->lock);
+    }
+    step(d);
+    return n;
+}
+
+void build_jobs_each(void (*cb)(void *arg, const struct build_job_view *build), void *arg)
+{
+    for (struct build_job *job = jobs; job; job = job->next)
+        if (job->phase == RUNNING || (job->phase == WAITING && is_wanted(job)))
+            cb(arg, &(struct build_job_view){job->stack, job->order.image, job->obstacle,
+                                             clock_boot_ms() - job->since_ms});
 }

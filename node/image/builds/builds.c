@@ -148,7 +148,10 @@ void builds_start(struct api_call *c, const void *request)
     if (id)
         api_reply(c, &(struct build_start_reply){.id = id});
     else
-        api_fail_with(c, ERR_BUSY, "too many builds are queued on %s; try again", c->daemon->name);
+        api_fail_with(
+            c, ERR_BUSY,
+            "too many builds are queued on %s; try again, or end some with 'wherry cancel STACK'",
+            c->daemon->name);
 }
 
 struct reading {

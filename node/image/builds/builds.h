@@ -3,7 +3,7 @@
  * builds - handles the API calls that build images. Each @request is the method's request struct
  * from cluster/api/api_build.h, and each handler answers its call @c, now or later.
  *
- * Builds run one after the other, on a thread that is created for the first build. Loop thread.
+ * The builds themselves wait and run in build_job.h. Loop thread.
  */
 #ifndef WHERRY_NODE_IMAGE_BUILDS_BUILDS_H
 #define WHERRY_NODE_IMAGE_BUILDS_BUILDS_H

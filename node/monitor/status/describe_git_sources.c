@@ -2,6 +2,7 @@
 #include "node/monitor/status/describe_git_sources.h"
 
 #include "base/base.h"
+#include "store/git/git_queue.h"
 #include "store/git/git_state.h"
 #include "store/git/undone_release.h"
 #include "store/resource_owner.h"
@@ -54,8 +55,44 @@ static bool lacks_site(struct store *store, const struct git_stack *row)
     return !found;
 }
 
+const char *git_describe_queueing(struct store *store, const struct git_stack *row, int64_t now_ms)
+{
+    cleanup_of(git_source) struct git_source source = {0};
+    struct git_queue queue;
+    struct err why;
+    if (row->state != GIT_PENDING || !*str_or_empty(row->commit) ||
+        store_find(store, TABLE_GIT_SOURCE, row->source, &source) < 0 || source.paused ||
+        is_stopped(store, &source, now_ms, &why))
+        return NULL;
+    git_queue_read(&queue, store);
+    const char *obstacle = git_queue_obstacle(&queue, row);
+    git_queue_release(&queue);
+    return obstacle;
+}
+
+/* In the order in which the leader checks these. */
+static char *describe_wait(struct store *store, const struct git_source *source,
+                           const struct git_stack *row, int64_t now_ms)
+{
+    struct err why;
+    if (source->paused || row->state > GIT_DEPLOYING || is_stopped(store, source, now_ms, &why))
+        return NULL;
+    if (row->state == GIT_DEPLOYING)
+        return row->applied ? str_copy("waits for its services to become healthy") : NULL;
+    if (source->requests != source->answered || !*str_or_empty(source->listing))
+        return str_copy("waits for a poll of the repository");
+    if (git_stack_awaits_production(store, row))
+        return str_printf("waits for the deploy of %s", row->source);
+    cleanup_free char *work = git_stack_awaited_work(store, row, now_ms);
+    if (work)
+        return str_printf("waits for %s to finish", work);
+    const char *obstacle = git_describe_queueing(store, row, now_ms);
+    return obstacle ? str_printf("waits for %s", obstacle) : NULL;
+}
+
 static void describe_stack(struct store *store, const struct git_source *source,
-                           const struct git_stack *row, bool with_log, struct git_stack_info *ret)
+                           const struct git_stack *row, int64_t now_ms, bool with_log,
+                           struct git_stack_info *ret)
 {
     cleanup_of(undone_release) struct undone_release undone = {0};
     const bool rolled_back = undone_release_find_any(store, row, &undone);
@@ -75,7 +112,9 @@ static void describe_stack(struct store *store, const struct git_source *source,
         .held = row->held && row->state == GIT_FAILED,
         .rolled_back = rolled_back,
         .awaits_image = row->awaits_image && row->state == GIT_FAILED,
-        .lacks_site = lacks_site(store, row)};
+        .lacks_site = lacks_site(store, row),
+        .canceled = row->canceled,
+        .progress = describe_wait(store, source, row, now_ms)};
     for (size_t i = 0; i < row->warnings_n; i++)
         LIST_ADD(ret->warnings) = str_copy(row->warnings[i]);
 }
@@ -115,7 +154,7 @@ void git_describe_source(struct store *store, const struct git_source *source, i
         } else {
             free(failure);
         }
-        describe_stack(store, source, &rows[i], with_logs,
+        describe_stack(store, source, &rows[i], now_ms, with_logs,
                        preview ? &LIST_ADD(ret->previews) : &ret->stack);
         if (!preview)
             ret->error = last_error(store, source, &rows[i], now_ms);

@@ -18,6 +18,10 @@ void git_describe_source(struct store *store, const struct git_source *source, i
 /* Set info->git_commit and info->git_error if the service's stack is deployed from git. */
 void git_describe_service(struct store *store, int64_t now_ms, struct service_info *info);
 
+/* If the commit of @row is pending and there is no place for its deploy, return what
+ * git_queue_obstacle() says. Otherwise return NULL. */
+const char *git_describe_queueing(struct store *store, const struct git_stack *row, int64_t now_ms);
+
 /* If the stack that was deployed from git for @row has since been removed or deployed from
  * elsewhere, return a message that says so, which the caller frees. Otherwise return NULL. */
 char *git_describe_absence(struct store *store, const struct git_stack *row);

@@ -69,6 +69,16 @@ static void note_awaited_work(struct store *store, const struct git_stack *row, 
                      str_or_empty(row->commit), work);
 }
 
+static void note_queueing(struct store *store, const struct git_stack *row, int64_t now_ms,
+                          struct health_reply *to)
+{
+    const char *obstacle = git_describe_queueing(store, row, now_ms);
+    if (obstacle)
+        diagnose_add(to, REASON_GIT_DEPLOY_QUEUED, FINDING_NOTE, KIND, row->name,
+                     "see 'wherry git ls', and end a deploy that hangs with 'wherry cancel STACK'",
+                     "commit %.7s waits for %s", row->commit, obstacle);
+}
+
 /* A branch that does not deploy is no fault of the cluster. */
 static void judge_stack(struct store *store, const struct git_stack *row, struct health_reply *to)
 {
@@ -90,6 +100,13 @@ static void judge_stack(struct store *store, const struct git_stack *row, struct
         diagnose_add(to, REASON_GIT_DEPLOY_WARNINGS, FINDING_NOTE, KIND, row->name,
                      row->warnings_n > 1 ? all : "", "its last deploy warned: %s",
                      row->warnings[0]);
+    }
+    if (row->canceled) {
+        cleanup_free char *again =
+            str_printf("push a new commit, or run 'wherry git sync %s'", row->source);
+        diagnose_add(to, REASON_GIT_DEPLOY_CANCELED, FINDING_NOTE, KIND, row->name, again,
+                     "the deploy of commit %.7s was canceled", str_or_empty(row->commit));
+        return;
     }
     if (row->held && *str_or_empty(row->error)) {
         cleanup_free char *accept = str_printf("push a fix, or see 'wherry git log %s'", row->name);
@@ -136,6 +153,7 @@ void diagnose_git(struct store *store, const struct caller *caller, int64_t now_
         if (caller_holds(caller, rows[i].source) || caller_holds(caller, rows[i].name)) {
             judge_stack(store, &rows[i], to);
             note_awaited_work(store, &rows[i], now_ms, to);
+            note_queueing(store, &rows[i], now_ms, to);
         }
         assign(to, first, rows[i].source);
     }

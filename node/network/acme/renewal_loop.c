@@ -51,6 +51,7 @@ struct work {
     struct issuing *issuing;
     struct site *site;
     enum chore chore;
+    struct tenant tenant; /* if it runs as a job */
     struct order order;
     struct err err;
 };
@@ -59,11 +60,12 @@ struct issuing {
     struct daemon *daemon;
     struct controller *controller;
     struct site *sites;
-    size_t jobs_n;
-    size_t works_n;  /* jobs, proposals and calls */
-    int64_t heir;    /* the voter that was last asked whether it is unlocked */
-    int64_t heir_ms; /* none is asked before then, by the boot clock */
-    int64_t next_ms; /* during a look: when the next is due; 0: never */
+    struct fair_share jobs;
+    struct tenants tenants; /* valid only during a look */
+    size_t works_n;         /* jobs, proposals and calls */
+    int64_t heir;           /* the voter that was last asked whether it is unlocked */
+    int64_t heir_ms;        /* none is asked before then, by the boot clock */
+    int64_t next_ms;        /* during a look: when the next is due; 0: never */
 };
 
 void issuing_wake(struct issuing *s)
@@ -147,7 +149,7 @@ static void on_job_done(void *arg)
 {
     struct work *w = arg;
     cleanup_of(issuer) struct issuer issuer = {0};
-    w->issuing->jobs_n--;
+    fair_share_give(&w->issuing->jobs, &w->tenant);
     store_get(w->issuing->daemon->store, TABLE_ISSUER, 1, &issuer);
     /* A failure with settings that were corrected meanwhile must not start a back-off. */
     if (w->order.cancel ||
@@ -162,9 +164,12 @@ static void work_begin(struct issuing *s, struct site *site, enum chore chore,
 {
     bool slow = chore == CHORE_ORDER || chore == CHORE_ASK;
     /* A new leader asks about every certificate: that must leave threads for orders. */
-    if (s->works_n >= WORKS_MAX ||
-        (slow && s->jobs_n >= (chore == CHORE_ASK ? 2 : POOL_ACME_THREADS)))
+    if (s->works_n >= WORKS_MAX || (chore == CHORE_ASK && s->jobs.holders_n >= 2))
         return; /* the end of each wakes us */
+    const struct tenant tenant =
+        slow && want ? tenants_find(&s->tenants, str_or_empty(want->stack)) : (struct tenant){0};
+    if (slow && !fair_share_has_room(&s->jobs, &tenant))
+        return;
     struct work *w = mem_alloc(1, sizeof(*w));
     *w = (struct work){.issuing = s, .site = site, .chore = chore, .order.misses = site->misses};
     site->work = w;
@@ -175,7 +180,8 @@ static void work_begin(struct issuing *s, struct site *site, enum chore chore,
         work_store(w);
         return;
     }
-    s->jobs_n++;
+    w->tenant = tenant;
+    fair_share_take(&s->jobs, &tenant);
     controller_job(s->controller, POOL_ACME, on_job, on_job_done, w);
 }
 
@@ -227,6 +233,8 @@ static void tend_all(struct issuing *s, const struct wants *wants, int64_t gener
     struct certificate *rows;
     size_t n;
     store_list(s->daemon->store, TABLE_CERTIFICATE, BY_NONE, 0, &rows, &n);
+    s->jobs.places = POOL_ACME_THREADS;
+    s->tenants.store = s->daemon->store;
     for (size_t i = 0; i < n; i++) {
         const struct want *want = wanted_certs_find(wants, rows[i].host);
         if (want)
@@ -237,6 +245,7 @@ static void tend_all(struct issuing *s, const struct wants *wants, int64_t gener
     for (size_t i = 0; i < wants->list_n; i++)
         if (!has_row[i])
             tend(s, &wants->list[i], &(struct certificate){0}, generation);
+    tenants_release(&s->tenants);
 }
 
 static void on_founded(void *arg, const struct change_result *result)

@@ -34,6 +34,7 @@ SCOPE(api_compose_inspect, GUARD_MARKS, NAMED, .missing = REASON_NO_SUCH_STACK);
 SCOPE(api_stack_diff, GUARD_MARKS, .missing = REASON_NO_SUCH_STACK);
 SCOPE(api_stack_files, GUARD_MARKS, .missing = REASON_NO_SUCH_STACK);
 SCOPE(api_stack_act, GUARD_MARKS);
+SCOPE(api_stack_cancel, GUARD_MARKS);
 SCOPE(api_rollback, GUARD_MARKS);
 SCOPE(api_git_add, GUARD_MARKS, .name = SCOPE_OWN_STACK);
 SCOPE(api_git_set, GUARD_MARKS, NAMED, .missing = REASON_NO_SUCH_GIT_SOURCE);

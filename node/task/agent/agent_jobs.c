@@ -382,7 +382,9 @@ void agent_run_fetch(struct agent *a)
     struct agent_job *job = new_job(a, done_fetch, true);
     job->beside.needs_newest = a->view.run == 0;
     a->fetching = job;
-    daemon_job(a->view.daemon, POOL_IMAGES, work_fetch, on_done, job);
+    const struct tenant tenant =
+        tenant_of_stack(a->view.daemon->store, str_or_empty(a->view.task.stack));
+    daemon_job_for(a->view.daemon, &tenant, POOL_PULLS, work_fetch, on_done, job);
 }
 
 void agent_cancel_fetch(struct agent *a)

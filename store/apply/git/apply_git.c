@@ -191,7 +191,7 @@ static bool follows_a_tag(struct apply *apply, const struct git_stack *row)
 bool git_stack_look_again(struct apply *apply, struct git_stack *row)
 {
     if (store_level(apply->store) < GIT_RECHECK_LEVEL || row->state == GIT_PENDING ||
-        !is_active(row) || (row->state == GIT_DEPLOYING && row->is_called))
+        !is_active(row) || row->canceled || (row->state == GIT_DEPLOYING && row->is_called))
         return false;
     if (row->state == GIT_DEPLOYING)
         return row->is_called = true;
@@ -243,6 +243,25 @@ static void act_on_stack(struct apply *apply, const struct git_source *source,
     apply_put(apply, TABLE_GIT_STACK, row);
 }
 
+/* Leaving GIT_DEPLOYING deletes the deploy's token, so its process can change nothing more. */
+static int cancel_deploy(struct apply *apply, const struct change_git_act *change, struct err *err)
+{
+    const char *stack = str_or_empty(change->stack);
+    cleanup_of(git_stack) struct git_stack row = {0};
+    if (store_find(apply->store, TABLE_GIT_STACK, stack, &row) < 0 ||
+        !str_equal(row.source, change->name) || !git_stack_is_under_way(&row))
+        return err_set(err, ERR_NOTFOUND, "no commit of %.64s is being deployed", stack);
+    git_stack_enter(apply, &row, GIT_FAILED);
+    row.canceled = true;
+    row.held = row.awaits_image = row.rewritten = row.forced = false;
+    row.retries = 0;
+    free(steal(&row.log)); /* it is that of an earlier deploy */
+    git_set_text(&row.error, "the deploy was canceled");
+    apply_put(apply, TABLE_GIT_STACK, &row);
+    apply_event(apply, "stack", stack, "deploy of commit %.7s canceled", row.commit);
+    return 0;
+}
+
 int apply_git_act(struct apply *apply, const struct change_git_act *change, struct err *err)
 {
     const enum git_action action = change->action;
@@ -253,6 +272,8 @@ int apply_git_act(struct apply *apply, const struct change_git_act *change, stru
     if (store_find(apply->store, TABLE_GIT_SOURCE, name, &source) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_GIT_SOURCE, name,
                               "no such git source: %.64s (see 'wherry git ls')", name);
+    if (action == GIT_CANCEL)
+        return cancel_deploy(apply, change, err);
     if (source.paused && (action == GIT_POLL || action == GIT_SYNC || action == GIT_FORCE))
         return err_set_reason(err, ERR_CONFLICT, REASON_GIT_PAUSED, name,
                               "git source %s is paused; run 'wherry git resume %s'", name, name);
@@ -342,6 +363,6 @@ void git_sources_refound(struct apply *apply)
     size_t n;
     store_list(apply->store, TABLE_GIT_SOURCE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++)
-        apply_git_act(apply, &(struct change_git_act){rows[i].name, GIT_PAUSE}, &ignored);
+        apply_git_act(apply, &(struct change_git_act){rows[i].name, .action = GIT_PAUSE}, &ignored);
     record_free_list(&git_source_type, rows, n);
 }

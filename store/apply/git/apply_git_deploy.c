@@ -14,7 +14,7 @@ void git_stack_enter(struct apply *apply, struct git_stack *row, enum git_state 
     if (row->token_id && store_get(apply->store, TABLE_TOKEN, row->token_id, &token) == 0)
         apply_delete(apply, TABLE_TOKEN, token.id);
     row->token_id = 0;
-    row->is_called = false;
+    row->is_called = row->canceled = false;
     row->state = state;
     row->since_ms = apply->now_ms;
 }

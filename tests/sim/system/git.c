@@ -3,7 +3,8 @@
  * In place of git and its sandbox. A repository is a directory on the file server, with the file
  * HEAD, perhaps BRANCHES with more lines of the listing, and a file for each commit. That has the
  * Compose file, and then any others, each after a line "--- NAME". The name MESSAGE
- * stands for the commit's message. The child that deploys is real.
+ * stands for the commit's message. The server hangs at the fetch of a commit with a file HANG, and
+ * at the poll of a repository whose name begins with "hang". The child that deploys is real.
  */
 #include "world.h"
 
@@ -18,6 +19,7 @@
 
 enum {
     FILE_MAX = 1 << 20,
+    HANG_MS = 2 * GIT_DEPLOY_MS,
 };
 
 static void read_repository(const struct git_order *order, const char *name, struct buf *out)
@@ -30,6 +32,8 @@ static void read_repository(const struct git_order *order, const char *name, str
 void git_fetch_refs(const struct git_order *order, struct git_answer *answer)
 {
     cleanup_buf struct buf head = BUF_INIT, branches = BUF_INIT;
+    if (strstr(order->settings.url, "/hang"))
+        fiber_sleep(HANG_MS);
     read_repository(order, "HEAD", &head);
     read_repository(order, "BRANCHES", &branches);
     const char *commit = head.len > 0 ? head.data : "0000";
@@ -41,6 +45,8 @@ void git_fetch_commit(const struct git_order *order, struct git_answer *answer)
 {
     cleanup_buf struct buf text = BUF_INIT;
     read_repository(order, order->stack.commit, &text);
+    if (strstr(str_or_empty(text.data), "--- HANG"))
+        fiber_sleep(HANG_MS);
     answer->is_accepted =
         commit_trailer_accepts(strstr(str_or_empty(text.data), "--- MESSAGE") ?: "");
     const char *name = "compose.yaml";

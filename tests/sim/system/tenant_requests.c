@@ -137,6 +137,7 @@ const struct tenant_request tenant_requests[] = {
      "{'node':'<node>','stack':'<stack>','volume':'<volume>','digest':'" DIGEST "'}"},
     {"files.compare", GETS_NO_READ,
      "{'node':'<node>','stack':'tenant','volume':'<volume>','digest':'" DIGEST "'}"},
+    {"stack.cancel", GETS_NO_CHANGE, "{'stack':'<stack>'}"},
     {"build.find", GETS_NO_READ, "{'stack':'<stack>'}"},
     {"build.start", GETS_NO_CHANGE, "{'order':{'stack':'<stack>','image':'<stack>-extra:1'}}"},
     {"build.read", GETS_NO_READ, "{'id':'<nonce>'}"},

@@ -157,6 +157,25 @@ static void only_a_foreground_child_inherits_session_descriptors_and_ignored_sig
     signal(SIGUSR1, SIG_DFL);
 }
 
+static void count_errors(void *arg, struct buf *errors)
+{
+    *(size_t *)arg += errors->len;
+    buf_reset(errors);
+}
+
+static void errors_that_are_passed_on_have_no_cap(void **state)
+{
+    (void)state;
+    cleanup_buf struct buf errors = BUF_INIT;
+    size_t n = 0;
+    assert_int_equal(
+        run((struct process){.argv = SHELL("head -c 300000 /dev/zero >&2")},
+            (struct process_io){
+                .errors = &errors, .max_bytes = 10, .on_errors = count_errors, .arg = &n}),
+        0);
+    assert_int_equal(n, 300000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -166,6 +185,7 @@ int main(void)
         cmocka_unit_test(large_input_is_sent_while_output_is_read),
         cmocka_unit_test(output_beyond_the_cap_is_dropped_or_refused),
         cmocka_unit_test(a_grandchild_that_keeps_the_output_open_is_not_waited_for),
+        cmocka_unit_test(errors_that_are_passed_on_have_no_cap),
         cmocka_unit_test(a_timeout_can_kill_the_whole_group),
         cmocka_unit_test(a_canceled_foreground_child_can_clean_up),
         cmocka_unit_test(only_a_foreground_child_inherits_session_descriptors_and_ignored_signals),

@@ -6,6 +6,7 @@
 #include "cli/git/submodule_url.h"
 #include "node/automation/git/git_ls_remote.h"
 #include "store/apply/refound/refound.h"
+#include "store/git/git_queue.h"
 #include "store/git/git_state.h"
 
 #define A    "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
@@ -282,8 +283,55 @@ static void a_superseded_deploy_loses_its_token(void **state)
     assert_false(has_token(w, second));
     assert_int_equal(deploy(w, "shop", "git:shop", NULL), ERR_CONFLICT);
     int64_t third = begin(w, "shop");
-    must(w, CHANGE_GIT_ACT, &(struct change_git_act){"shop", GIT_PAUSE});
+    must(w, CHANGE_GIT_ACT, &(struct change_git_act){"shop", .action = GIT_PAUSE});
     assert_false(has_token(w, third));
+}
+
+static enum git_state state_after(struct world *w, enum git_action action)
+{
+    must(w, CHANGE_GIT_ACT, &(struct change_git_act){"shop", action, "shop"});
+    cleanup_of(git_stack) struct git_stack row = get_row(w, "shop");
+    return row.state;
+}
+
+static void a_canceled_commit_is_retried_by_a_sync_but_not_by_a_webhook(void **state)
+{
+    struct world *w = *state;
+    add_source(w);
+    must(w, CHANGE_NODE_UPDATE,
+         &(struct change_node_update){
+             .node_id = 1, .set_self = true, .node = {.address = "10.0.0.1:7400", .level = 12}});
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){12});
+    report_refs(w, MAIN);
+    const int64_t token = begin(w, "shop");
+    assert_int_equal(state_after(w, GIT_CANCEL), GIT_FAILED);
+    assert_false(has_token(w, token));
+    assert_int_equal(deploy(w, "shop", "git:shop", NULL), ERR_CONFLICT);
+    assert_int_equal(state_after(w, GIT_POLL), GIT_FAILED);
+    assert_int_equal(state_after(w, GIT_SYNC), GIT_PENDING);
+}
+
+static bool has_place(struct world *w, const char *name)
+{
+    cleanup_of(git_stack) struct git_stack row = get_row(w, name);
+    struct git_queue queue;
+    git_queue_read(&queue, w->store);
+    const bool has = !git_queue_obstacle(&queue, &row);
+    git_queue_release(&queue);
+    return has;
+}
+
+static void previews_leave_a_place_for_their_production(void **state)
+{
+    struct world *w = *state;
+    add_source(w);
+    report_refs(w, MAIN A "\trefs/heads/a\n" A "\trefs/heads/b\n" A "\trefs/heads/c\n");
+    begin(w, "shop-a");
+    assert_true(has_place(w, "shop-b"));
+    begin(w, "shop-b");
+    assert_false(has_place(w, "shop-c"));
+    assert_true(has_place(w, "shop"));
+    assert_string_equal(tenant_of_stack(w->store, "shop-a").name, "shop");
 }
 
 static void a_commit_is_applied_once(void **state)
@@ -392,6 +440,8 @@ int main(void)
         TEST(only_another_pattern_takes_a_source_back_from_a_prerelease),
         TEST(a_late_poll_cannot_bring_an_older_commit_back),
         TEST(a_superseded_deploy_loses_its_token),
+        TEST(a_canceled_commit_is_retried_by_a_sync_but_not_by_a_webhook),
+        TEST(previews_leave_a_place_for_their_production),
         TEST(a_commit_is_applied_once),
         TEST(branches_that_look_alike_get_different_stacks),
         TEST(a_preview_removes_only_what_is_its_own),

@@ -98,6 +98,7 @@ static const struct {
     {"stack.history", "yyyy"},
     {"stack.diff", "yyyy"},
     {"stack.files", "yynn"},
+    {"stack.cancel", "yynn"},
     {"git.add", "yynn"},
     {"git.set", "yynn"},
     {"git.webhook", "yynn"},
