@@ -40,6 +40,11 @@ static const char global[] =
     "    timeout client 10m\n"
     "    timeout server 10m\n"
     "    timeout tunnel 24h\n"
+    /* A phone that vanishes closes nothing. Probes of servers would wake sleeping tasks. */
+    "    option clitcpka\n"
+    "    clitcpka-idle 60s\n"
+    "    clitcpka-intvl 15s\n"
+    "    clitcpka-cnt 4\n"
     "    timeout client-fin 30s\n"
     "    timeout http-request 20s\n"
     "    timeout http-keep-alive 60s\n"

@@ -63,6 +63,7 @@ done
 "${streams[@]}" talk "$PREFIX.1" "$LAB_RUN/own.pem" "$LAB_RUN/enough" >"$LAB_RUN/talk" 2>&1 &
 talker=$!
 test_case "a websocket opens" soon grep -q "^open" "$LAB_RUN/talk"
+test_case "the ingress would notice if its client vanished" soon shows "timer:.keepalive" in_host 1 ss -tno state established 'sport = :443'
 
 load_start() { # load_start METHOD
     echo "$(wrk_at 1); wrk.method = '$1'; wrk.body = ''; function delay() return $pause_ms end" >"$LAB_RUN/wrk.lua"
