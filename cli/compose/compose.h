@@ -100,6 +100,10 @@ bool compose_input_is_override(const char *name);
 /* The value of environment variable @name, or NULL. Borrowed until the next call. */
 typedef const char *(*compose_lookup_cb)(void *data, const char *name);
 
+/* The file @path was read, and has variables or secrets. Unless @is_certain, it is a config, which
+ * may have some. A file may be reported more than once. */
+typedef void (*compose_secret_file_cb)(void *data, const char *path, bool is_certain);
+
 struct compose_options {
     /* NULL: those of $COMPOSE_FILE, else the first of compose.yaml, compose.yml,
      * docker-compose.yaml and docker-compose.yml in the working directory, with
@@ -124,7 +128,13 @@ struct compose_options {
     struct compose_inputs *inputs;   /* gets the files and variables that are read; may be NULL */
     bool (*has_traefik)(void *data); /* true if one runs outside the project; may be NULL */
     void *traefik_data;
+    compose_secret_file_cb on_secret_file; /* may be NULL */
+    void *secret_file_data;
 };
+
+/* Call options->on_secret_file, if it is set. */
+void compose_note_secret_file(const struct compose_options *options, const char *path,
+                              bool is_certain);
 
 /* One thing said about the file. */
 struct compose_note {

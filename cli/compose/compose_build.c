@@ -131,6 +131,7 @@ static void add_secret(struct reader *r, const struct yaml *at, struct compose_b
             def = &r->content_defs[i];
     if (def && def->file) {
         cleanup_free char *path = path_of(r, def->source_at, def->file);
+        compose_note_secret_file(r->options, path, true);
         if (!add_encrypted_secret(r, def, path, id, order))
             recipe_set(&build->secret_files, &build->secret_files_n, id, path);
     } else if (def && def->variable) {

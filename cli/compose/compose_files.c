@@ -294,6 +294,8 @@ int compose_read_defaults(struct reader *r, const struct yaml *at, const char *p
     int rc = text_file_read(full, COMPOSE_FILE_MAX, &text, &err);
     if (rc == ERR_NOTFOUND && !required)
         return 0;
+    if (rc == 0)
+        compose_note_secret_file(r->options, full, true);
     if (rc == 0 && !r->unrecorded)
         compose_inputs_add_file(r->options->inputs, STORED_PRIVATE, full, &text);
     if (rc == 0 && sops_is_encrypted(text.data, text.len))

@@ -292,6 +292,13 @@ static bool has_string(char *const *strings, size_t n, const char *wanted)
     return false;
 }
 
+void compose_note_secret_file(const struct compose_options *options, const char *path,
+                              bool is_certain)
+{
+    if (options->on_secret_file)
+        options->on_secret_file(options->secret_file_data, path, is_certain);
+}
+
 void compose_note_input(struct reader *r, const char *name, bool has_value)
 {
     struct deploy_files *read = &r->project.read;

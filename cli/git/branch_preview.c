@@ -2,7 +2,6 @@
 #include "cli/git/branch_preview.h"
 
 #include "base/base.h"
-#include "base/fs/file.h"
 #include "base/text/text_file.h"
 #include "cli/builds/build_source.h"
 #include "cli/common/cli.h"
@@ -72,17 +71,6 @@ void preview_set_variables(const struct git_settings *s)
         putenv(s->preview_env[i]);
 }
 
-static void warn_of_env_file(const char *path)
-{
-    path += str_starts(path, "./") ? strlen("./") : 0;
-    cleanup_free char *own = str_printf("%s.preview", path);
-    const bool is_replaceable = str_ends(own, PREVIEW_ENV);
-    if (str_equal(path, ".env") || strstr(path, "preview") || (is_replaceable && file_exists(own)))
-        return;
-    cli_warn("the preview reads production's %s; %s %s to replace it", path,
-             is_replaceable ? "add" : "use", is_replaceable ? own : "--preview-file");
-}
-
 void preview_warn_of_variables(const struct git_settings *s, const struct compose_project *p)
 {
     cleanup_buf struct buf names = BUF_INIT;
@@ -96,12 +84,6 @@ void preview_warn_of_variables(const struct git_settings *s, const struct compos
         cli_warn("the preview uses production's value of %s; set a separate value in " PREVIEW_ENV
                  " or with --preview-env",
                  names.data);
-    for (size_t i = 0; i < p->read.inputs.names_n; i++)
-        if (strchr(p->read.inputs.names[i], '/') &&
-            !compose_input_is_override(p->read.inputs.names[i]))
-            warn_of_env_file(p->read.inputs.names[i]);
-    if (file_exists(".env") && !file_exists(PREVIEW_ENV))
-        cli_warn("the preview reads production's .env; add " PREVIEW_ENV " to replace it");
 }
 
 /* --- sites ------------------------------------------------------------------------------------ */

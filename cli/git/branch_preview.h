@@ -12,8 +12,7 @@
 
 #include "cli/compose/compose.h"
 
-/* The file with the variables of previews. Any other file with this suffix replaces the file
- * without ".preview": app.env.preview replaces app.env. */
+/* The file with the variables of previews. */
 #define PREVIEW_ENV ".env.preview"
 
 struct git_settings;
@@ -23,8 +22,8 @@ struct git_settings;
  * directory sets. The strings are not copied, so @settings must stay valid. */
 void preview_set_variables(const struct git_settings *settings);
 
-/* Print a warning if @project, which was read after preview_set_variables(), uses variables or env
- * files of production. */
+/* Print a warning if @project, which was read after preview_set_variables(), uses variables of
+ * production. For its files, see preview_secrets.h. */
 void preview_warn_of_variables(const struct git_settings *settings,
                                const struct compose_project *project);
 

@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "cli/common/cli.h"
 #include "cli/common/files_scan.h"
-#include "cli/git/branch_preview.h"
+#include "cli/git/preview_secrets.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,7 +25,7 @@ static struct {
     int top;
     size_t top_len;
     int64_t bytes_left;
-    char **preview_files; /* that end with PREVIEW_ENV */
+    char **preview_files; /* that end with PREVIEW_SUFFIX */
     size_t preview_files_n;
     char **barred; /* the links that lead out */
     size_t barred_n;
@@ -59,7 +59,8 @@ static int visit(const char *path, const struct stat *st, int type, struct FTW *
                 "the checkout is too large; see --max-size of 'wherry git set'");
         return FTW_STOP;
     }
-    if (type != FTW_D && str_ends(name, PREVIEW_ENV))
+    if (type != FTW_D && str_ends(name, PREVIEW_SUFFIX) &&
+        !str_equal(path + at->base, PREVIEW_SUFFIX))
         LIST_ADD(walk.preview_files) = str_copy(name);
     if (lchown(path, geteuid(), getegid()) == 0)
         return FTW_CONTINUE;
@@ -81,7 +82,7 @@ static int bar_link(const char *name, struct err *err)
 
 /* Whatever reads production's file, be it env_file, a mount or a build, then gets the preview's. A
  * directory of that name stays: Python's virtual environments are often called .env. */
-static int replace_env_file(const char *name, struct err *err)
+static int replace_file(const char *name, struct err *err)
 {
     cleanup_free char *plain = str_printf("%.*s", (int)(strrchr(name, '.') - name), name);
     if (unlinkat(walk.top, plain, 0) < 0 && errno == EISDIR)
@@ -104,7 +105,7 @@ int git_tree_prepare(const char *path, int64_t max_bytes, bool is_preview, struc
     for (size_t i = 0; i < walk.barred_n && rv == 0; i++)
         rv = bar_link(walk.barred[i], err);
     for (size_t i = 0; i < walk.preview_files_n && is_preview && rv == 0; i++)
-        rv = replace_env_file(walk.preview_files[i], err);
+        rv = replace_file(walk.preview_files[i], err);
     return rv;
 }
 

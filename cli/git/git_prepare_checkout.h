@@ -14,7 +14,7 @@ struct err;
 /* Delete every .git below the directory @path, and make the calling user the owner of all other
  * files. A symbolic link that leads out of @path is replaced by a broken link that can be neither
  * followed nor uploaded. If @is_preview (the checkout is for a branch's temporary stack), each file
- * NAME.env.preview replaces NAME.env. Returns ERR_TOOBIG if the files total more than @max_bytes.
+ * NAME.preview replaces NAME. Returns ERR_TOOBIG if the files total more than @max_bytes.
  * Call this only once in a process. */
 int git_tree_prepare(const char *path, int64_t max_bytes, bool is_preview, struct err *err);
 

@@ -17,6 +17,7 @@
 #include "cli/git/git_fetch.h"
 #include "cli/git/git_prepare_checkout.h"
 #include "cli/git/git_sandbox.h"
+#include "cli/git/preview_secrets.h"
 #include "cli/kube/kube_input.h"
 #include "cli/resource/volume_across_nodes.h"
 #include "cli/service/project.h"
@@ -34,6 +35,9 @@ enum {
     WARNINGS_MAX = 20,
     WARNING_BYTES_MAX = 500,
 };
+
+/* Only so many are kept, and no others may push out those about production's secrets. */
+static struct buf first_warnings, other_warnings;
 
 /* --- deploy ----------------------------------------------------------------------------------- */
 
@@ -96,10 +100,16 @@ static int deploy_checkout(struct cli *cli, struct git_order *order,
     const char *whole_folder = ".";
     if (options.files.n == 0 && !getenv("COMPOSE_FILE") && kube_input_is_folder_of_manifests("."))
         options.files = (struct arg_texts){&whole_folder, 1};
+    cleanup_preview_secrets struct preview_secrets secrets = {0};
+    options.on_secret_file = preview ? preview_secrets_note : NULL;
+    options.secret_file_data = &secrets;
     if (project_load(cli, &options, row->name, &project, err) < 0)
         return err->code;
     if (preview) {
+        cli_collect_warnings(&first_warnings);
         preview_warn_of_variables(s, &project);
+        preview_secrets_warn(&secrets, &project);
+        cli_collect_warnings(&other_warnings);
         preview_rewrite(&project, row->host, s->preview_schedules);
     }
     const struct project_commit from = {.origin = origin,
@@ -249,11 +259,19 @@ static void describe_failure(const struct git_order *order, const struct err *wh
                          : outcome->awaits_image || (cli_may_retry(rv) && rv != ERR_TIMEOUT);
 }
 
+static void take_warnings(struct buf *lines, struct git_outcome *outcome)
+{
+    cleanup_free char *text = buf_take(lines);
+    for (char *rest = text, *line; (line = strsep(&rest, "\n"));)
+        if (*line && outcome->warnings_n < WARNINGS_MAX)
+            LIST_ADD(outcome->warnings) = str_printf("%.*s", WARNING_BYTES_MAX, line);
+}
+
 static int run_job(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     cleanup_of(git_order) struct git_order order = {0};
     cleanup_of(git_answer) struct git_answer answer = {0};
-    cleanup_buf struct buf encoded = BUF_INIT, warnings = BUF_INIT;
+    cleanup_buf struct buf encoded = BUF_INIT;
     struct err why;
     (void)options, (void)words_n, (void)words;
     if (read_order(&order, err) < 0)
@@ -269,16 +287,15 @@ static int run_job(struct cli *cli, const void *options, int words_n, char **wor
     cli->host = order.host;
     cli->token = order.token;
     cli->is_stored = true;
-    cli_collect_warnings(&warnings);
+    cli_collect_warnings(&other_warnings);
     int rv = order.kind == GIT_JOB_POLL     ? git_sandbox_run(&order, git_fetch_refs, &answer, &why)
              : order.kind == GIT_JOB_DEPLOY ? deploy(cli, &order, &answer, &why)
                                             : clean(cli, &order, &why);
     git_sandbox_empty();
     clearenv(); /* it points into the order */
     cli_collect_warnings(NULL);
-    for (char *rest = warnings.data, *line; (line = strsep(&rest, "\n"));)
-        if (*line && answer.outcome.warnings_n < WARNINGS_MAX)
-            LIST_ADD(answer.outcome.warnings) = str_printf("%.*s", WARNING_BYTES_MAX, line);
+    take_warnings(&first_warnings, &answer.outcome);
+    take_warnings(&other_warnings, &answer.outcome);
     if (rv < 0)
         describe_failure(&order, &why, &answer.outcome);
     record_encode(&git_answer_type, &answer, &encoded);

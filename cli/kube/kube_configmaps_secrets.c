@@ -132,6 +132,9 @@ void kube_read_data(struct kube *k)
             in_chart = starts_chart(k, i);
         if (object->left_out || !(secret || str_equal(object->kind, "ConfigMap")))
             continue;
+        const struct compose_file *file = object->root->source;
+        if (secret)
+            compose_note_secret_file(&k->options->compose, file->name, true);
         read_object(k, object, secret);
         object->data->in_chart = in_chart;
     }

@@ -118,6 +118,8 @@ int project_load(struct cli *cli, const struct project_options *o, const char *s
                                             .lookup_data = o->lookup_data,
                                             .has_traefik = has_traefik,
                                             .traefik_data = &search,
+                                            .on_secret_file = o->on_secret_file,
+                                            .secret_file_data = o->secret_file_data,
                                             .inputs = o->inputs};
     int rv = kube_load(&(struct kube_options){.compose = compose,
                                               .namespace = o->namespace,

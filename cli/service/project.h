@@ -28,6 +28,8 @@ struct project_options {
     bool (*lookup_is_secret)(void *data, const char *name);
     void *lookup_data;
     struct compose_inputs *inputs;
+    compose_secret_file_cb on_secret_file;
+    void *secret_file_data;
     bool expects_traefik; /* one will read the labels, although the cluster may have none yet */
 };
 

@@ -322,6 +322,8 @@ static int read_source_file(struct reader *r, const struct compose_content *def,
     else
         compose_inputs_add_file(r->options->inputs, STORED_PRIVATE, path, out);
     if (rv == 0)
+        compose_note_secret_file(r->options, path, def->content.kind == CONTENT_SECRET);
+    if (rv == 0)
         warn_of_lfs_pointer(r, def, out);
     if (rv == 0 && def->content.kind == CONTENT_SECRET && !compose_sops_secret(r, def, out))
         rv = ERR_INVALID;

@@ -233,6 +233,7 @@ static void load_env_file(struct reader *r, const struct env_entry *entry, struc
                       rc == ERR_NOTFOUND ? "; create it, or set required: false" : "");
         return;
     }
+    compose_note_secret_file(r->options, path, true);
     compose_inputs_add_file(r->options->inputs, STORED_PRIVATE, path, &text);
     int line = 0;
     struct compose_place place = {r, entry->at};

@@ -60,6 +60,55 @@ STAGED_RUN(previews_prefer_their_variables_to_those_of_production)
     within(30, !lines(succeeds(N1, "git ls"), "uses production's value"));
 }
 
+static bool warns_of(const char *file)
+{
+    return lines(succeeds(N1, "git ls"), "reads production's %s; add %s.preview ", file, file) == 1;
+}
+
+STAGED_RUN(previews_are_warned_of_each_secret_file_until_it_is_replaced)
+{
+    static const char *const names[] = {"url.txt", "prod.vars", "conf/secrets.yml", "mounted.env",
+                                        "app/.env.production"};
+    static const char files[] = WEB(
+        ", env_file: prod.vars, secrets: [url], configs: [plain, settings],"
+        " volumes: ['./mounted.env:/m:ro', './app:/app:ro']") "secrets: {url: {file: ./url.txt}}\n"
+                                                              "configs: {plain: {file: "
+                                                              "nginx.conf}, settings: {file: "
+                                                              "conf/secrets.yml}}\n"
+                                                              "--- url.txt\nproduction\n--- "
+                                                              "prod.vars\nFOR=production\n--- "
+                                                              "nginx.conf\nx\n"
+                                                              "--- conf/secrets.yml\nx\n--- "
+                                                              "mounted.env\nx\n--- "
+                                                              "app/.env.production\nx\n"
+                                                              "--- app/.env.example\nx\n";
+    const char *with_own = files;
+    begin(files);
+    succeeds(N1, ADD URL);
+    within(30, lines(succeeds(N1, "git ls"), "^shop-cart .*deployed"));
+    expect(lines(succeeds(N1, "git ls"), "production's") == ARRAY_SIZE(names));
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        expect(warns_of(names[i]));
+        with_own = str_printf("%s--- %s.preview\nFOR=preview\n", with_own, names[i]);
+    }
+    git_push("shop", "cart", with_own);
+    succeeds(N1, "git sync shop");
+    within(60, is_for("shop-cart", "preview") && is_for("shop", "production"));
+    within(30, !lines(succeeds(N1, "git ls"), "production's"));
+    expect(lines(succeeds(N1, "secret ls"), "^shop-cart_url .* 12 B"));
+}
+
+STAGED_RUN(previews_are_warned_of_a_secret_in_a_manifest)
+{
+    begin("{}\n--- k8s/db.yaml\napiVersion: v1\nkind: Secret\nmetadata: {name: db}\n"
+          "stringData: {URL: production}\n"
+          "--- k8s/web.yaml\napiVersion: v1\nkind: Pod\nmetadata: {name: web}\n"
+          "spec: {containers: [{name: web, image: web, envFrom: [{secretRef: {name: db}}]}]}\n");
+    succeeds(N1, ADD " --dir k8s" URL);
+    within(30, warns_of("db.yaml"));
+    expect(lines(succeeds(N1, "git ls"), "production's") == 1);
+}
+
 static int preview_runs;
 
 static void count_preview_runs(struct box *box)
