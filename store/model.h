@@ -146,6 +146,7 @@ struct stack {
     int64_t created_index;
     int64_t modified_index;
     struct stack_inputs inputs FIELD(.since = 11);
+    bool by_tenant FIELD(.since = 12); /* see stack_is_of_tenant(); never cleared */
 } RECORD(stack);
 
 /* Where the replacement of tasks by those of service.revision is. */

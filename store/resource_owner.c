@@ -2,9 +2,8 @@
 #include "store/resource_owner.h"
 
 #include "base/base.h"
+#include "store/network/dns_claim.h"
 #include "store/store.h"
-
-#include <ctype.h>
 
 bool name_is_of_stack(const char *name, const char *stack)
 {
@@ -79,6 +78,7 @@ struct owner owner_of(struct store *store, enum owned_kind kind, const char *nam
     case OWNED_CONTAINER:
     case OWNED_ALIAS:
     case OWNED_IMAGE:
+    case OWNED_DNS_NAME:
         if (store_find(store, TABLE_KEPT_NAME, title, &kept) == 0)
             return owned_by(kept.stack);
         break;
@@ -97,9 +97,7 @@ bool volume_may_be_of_stack(struct store *store, const struct volume *volume, co
 
 static void report_alias(const char *alias, const char *network, owned_name_cb cb, void *arg)
 {
-    cleanup_free char *name = str_printf("%s in %s", str_or_empty(alias), str_or_empty(network));
-    for (size_t i = 0; i < strlen(str_or_empty(alias)); i++)
-        name[i] = (char)tolower((unsigned char)name[i]);
+    cleanup_free char *name = dns_claim_new(alias, network);
     cb(arg, OWNED_ALIAS, name);
 }
 
@@ -165,4 +163,9 @@ bool stack_has_tenant(struct store *store, const char *stack)
     struct name_search search = {.name = stack};
     store_each(store, TABLE_TOKEN, match_tenant, &search);
     return search.found;
+}
+
+bool stack_is_of_tenant(struct store *store, const struct stack *stack)
+{
+    return stack->by_tenant || (stack->by_deployer && stack_has_tenant(store, stack->name));
 }

@@ -10,7 +10,7 @@
  * Host names, ports, container names and DNS names have no rows while a service uses them, because
  * the service's spec records them. When the service is removed, each gets a row that remembers its
  * stack: a "kept name". The row stays until the stack is deployed again or another stack gets the
- * name. The images of a stack have such rows from the start.
+ * name. The images of a stack, and its claims to DNS names, have such rows from the start.
  *
  * Pure functions; any thread.
  */
@@ -45,12 +45,13 @@ enum owned_kind {
     /* "NAME in NETWORK": a DNS name in a network that the spec refers to by its full name
      * (attachment.full). */
     OWNED_ALIAS,
-    OWNED_IMAGE, /* normalized: a pushed repository, or a built image with its tag */
+    OWNED_IMAGE,    /* normalized: a pushed repository, or a built image with its tag */
+    OWNED_DNS_NAME, /* "NAME in NETWORK": who had the name first (store/network/dns_claim.h) */
 } WORDS(owned_kind);
 
 struct kept_name {
     int64_t id;
-    enum owned_kind kind;
+    enum owned_kind kind FIELD(.newer = OWNED_DNS_NAME, .newer_since = 12);
     char *name;
     char *stack;
     int64_t created_index;
@@ -85,6 +86,10 @@ bool spec_has_name(const struct spec *spec, enum owned_kind kind, const char *na
 /* Return true if a token with the role deployer is restricted to a list of stacks that includes
  * @stack. */
 bool stack_has_tenant(struct store *store, const char *stack);
+
+/* Return true if a tenant may have chosen what @stack runs: a deployer has deployed it, and either
+ * did so with a limited token, or such a token exists for it now. */
+bool stack_is_of_tenant(struct store *store, const struct stack *stack);
 
 /* Return true if @stack is one of the stacks that @token is restricted to. */
 bool token_lists(const struct token *token, const char *stack);

@@ -26,6 +26,13 @@ static void forget(void *arg, enum owned_kind kind, const char *name)
         apply_delete(apply, TABLE_KEPT_NAME, row.id);
 }
 
+static bool is_in_use(struct store *store, const struct kept_name *row)
+{
+    cleanup_of(stack) struct stack stack = {0};
+    return row->kind == OWNED_IMAGE ||
+           (row->kind == OWNED_DNS_NAME && store_find(store, TABLE_STACK, row->stack, &stack) == 0);
+}
+
 /* The oldest half goes at once, so that the table is rarely read whole. */
 static void make_room(struct apply *apply)
 {
@@ -35,7 +42,7 @@ static void make_room(struct apply *apply)
         return;
     store_list(apply->store, TABLE_KEPT_NAME, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n / 2; i++)
-        if (rows[i].kind != OWNED_IMAGE)
+        if (!is_in_use(apply->store, &rows[i]))
             apply_delete(apply, TABLE_KEPT_NAME, rows[i].id);
     record_free_list(&kept_name_type, rows, n);
 }
@@ -51,6 +58,11 @@ static void keep(void *arg, enum owned_kind kind, const char *name)
                                   .kind = kind,
                                   .name = (char *)(uintptr_t)name,
                                   .stack = (char *)(uintptr_t)k->stack});
+}
+
+void kept_names_add(struct apply *apply, const char *stack, enum owned_kind kind, const char *name)
+{
+    keep(&(struct keeping){apply, stack, 0}, kind, name);
 }
 
 void kept_names_on_remove(struct apply *apply, const struct service *service)
@@ -69,7 +81,7 @@ static void keep_built(struct apply *apply, const char *stack, const struct spec
     cleanup_free char *name =
         str_printf("%.*s%s", (int)strcspn(digest, "@"), digest, tag ?: ":latest");
     if (*str_or_empty(spec->built.source) && *digest && !str_starts(name, CONFINED_IMAGES))
-        keep(&(struct keeping){apply, stack, 0}, OWNED_IMAGE, name);
+        kept_names_add(apply, stack, OWNED_IMAGE, name);
 }
 
 void kept_names_on_deploy(struct apply *apply, const struct change_stack_deploy *change)
@@ -82,7 +94,7 @@ void kept_names_on_deploy(struct apply *apply, const struct change_stack_deploy 
     if (any)
         rows_mentioning(apply->store, TABLE_KEPT_NAME, MENTION_STACK, change->name, &rows, &n);
     for (size_t i = 0; i < n; i++)
-        if (rows[i].kind != OWNED_IMAGE && str_equal(rows[i].stack, change->name))
+        if (rows[i].kind < OWNED_IMAGE && str_equal(rows[i].stack, change->name))
             apply_delete(apply, TABLE_KEPT_NAME, rows[i].id);
     record_free_list(&kept_name_type, rows, n);
     for (size_t i = 0; i < change->services_n; i++) {
@@ -104,7 +116,7 @@ void kept_names_on_push(struct apply *apply, const char *name)
     cleanup_free char *stack = str_printf("%.*s", (int)strcspn(path, "/"), path);
     if (store_find(apply->store, TABLE_STACK, stack, &row) == 0 ||
         stack_has_tenant(apply->store, stack))
-        keep(&(struct keeping){apply, stack, 0}, OWNED_IMAGE, repository);
+        kept_names_add(apply, stack, OWNED_IMAGE, repository);
 }
 
 void kept_names_migrate(struct apply *apply)

@@ -6,14 +6,18 @@
 #define WHERRY_STORE_APPLY_RESERVED_NAMES_H
 
 #include "store/apply/apply.h"
+#include "store/resource_owner.h"
+
+/* Reserve the name of this @kind for @stack, unless it has an owner. */
+void kept_names_add(struct apply *apply, const char *stack, enum owned_kind kind, const char *name);
 
 /* Reserve the host names, ports and other names of @service, which is being removed, for its stack.
  */
 void kept_names_on_remove(struct apply *apply, const struct service *service);
 
-/* Release the names, other than image names, that were reserved for the stack of @change, and the
- * names that its services now take over. Also reserve the names of the images that were built for
- * the stack. Call this before the services of @change are written. */
+/* Release the names, other than images and claims to DNS names, that were reserved for the stack of
+ * @change, and the names that its services now take over. Also reserve the names of the images that
+ * were built for the stack. Call this before the services of @change are written. */
 void kept_names_on_deploy(struct apply *apply, const struct change_stack_deploy *change);
 
 /* Reserve the repository of the pushed manifest @name for the stack that the repository is named

@@ -121,7 +121,8 @@ static bool find_entries(struct lookup *l, const char *name)
     for (high = low; high < names->extras_n && str_equal(names->extras[high].name->name, name);
          high++) {
         const struct named_service *s = &names->services[names->extras[high].service];
-        if ((l->asker && str_equal(s->stack, l->asker->stack)) || (!l->stack && is_visible(l, s)))
+        if ((l->asker && str_equal(s->stack, l->asker->stack)) ||
+            (!l->stack && is_visible(l, s) && tenant_names_admit(names, l->asker, s, name)))
             l->stack = s->stack;
     }
     l->first = names->extras + low;

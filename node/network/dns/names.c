@@ -179,7 +179,8 @@ static void find_named(const struct names *names, const struct named_task *asker
          i < names->services_n && strcmp(names->services[i].name, name) == 0; i++)
         if (!names->services[i].is_leaving &&
             (stack ? strcmp(names->services[i].stack, stack) == 0
-                   : is_neighbor(names, asker, &names->services[i])))
+                   : is_neighbor(names, asker, &names->services[i])) &&
+            tenant_names_admit(names, asker, &names->services[i], stack ? NULL : name))
             add_meant(meant, &names->services[i]);
 }
 
@@ -206,7 +207,8 @@ static void find_aliases(const struct names *names, const struct named_task *ask
     for (; low < names->aliases_n && strcmp(names->aliases[low].alias, alias) == 0; low++) {
         const struct named_alias *a = &names->aliases[low];
         if (a->service != SIZE_MAX && is_in(asker, a->network_id) && may_answer(names, asker, a) &&
-            (!stack || strcmp(names->services[a->service].stack, stack) == 0)) {
+            (!stack || strcmp(names->services[a->service].stack, stack) == 0) &&
+            tenant_names_admit(names, asker, &names->services[a->service], stack ? NULL : alias)) {
             add_meant(meant, &names->services[a->service]);
             meant->alias = a->alias;
         }
@@ -232,6 +234,20 @@ static void keep_closest(const struct named_task *asker, struct meant *meant)
     meant->n = kept;
 }
 
+/* a_b_c may be the service b_c of the stack a, or c of a_b. Of tenants, the older service has it.
+ */
+static void keep_oldest(struct meant *meant)
+{
+    const struct named_service *oldest = NULL;
+    size_t kept = 0;
+    for (size_t i = 0; i < meant->n; i++)
+        oldest = !oldest || meant->services[i]->id < oldest->id ? meant->services[i] : oldest;
+    for (size_t i = 0; oldest && i < meant->n; i++)
+        if (str_equal(meant->services[i]->stack, oldest->stack))
+            meant->services[kept++] = meant->services[i];
+    meant->n = kept;
+}
+
 /* Services that the labels from @first on mean. */
 static void find_meant(const struct names *names, const struct named_task *asker,
                        struct question *q, size_t first, struct meant *meant)
@@ -249,7 +265,9 @@ static void find_meant(const struct names *names, const struct named_task *asker
     if (!q->stack && asker && (meant->n == 0 || rank_of(asker, meant->services[0]) > 1))
         find_named(names, asker, q->service, NULL, meant);
     /* STACK_SERVICE, as Swarm calls it. */
-    for (const char *at = q->service; meant->n == 0 && !q->stack && (at = strchr(at, '_')); at++) {
+    const bool wants_all = meant->n == 0 && names->round != ROUND_TRUSTED;
+    for (const char *at = q->service;
+         (meant->n == 0 || wants_all) && !q->stack && (at = strchr(at, '_')); at++) {
         cleanup_free char *stack = str_printf("%.*s", (int)(at - q->service), q->service);
         find_named(names, asker, at + 1, stack, meant);
     }
@@ -532,7 +550,8 @@ static void find_container(const struct names *names, const struct named_task *a
         slot = expanded ?: compose_container_slot(s->stack, s->name, q->whole);
         slot = slot ? slot : hostname_slot(names, asker, s, q->whole);
         if ((slot || strcasecmp(str_or_empty(s->hostname), q->whole) == 0) &&
-            is_neighbor(names, asker, s)) {
+            is_neighbor(names, asker, s) &&
+            tenant_names_admit(names, asker, s, slot && !expanded ? NULL : q->whole)) {
             q->slot = s->one_host && has_slot(names, s, slot) ? 0 : slot;
             add_meant(meant, s);
         }
@@ -581,23 +600,17 @@ static bool find_plain(struct names *names, const struct named_task *asker, cons
     }
     if (meant->n == 0)
         find_container(names, asker, q, meant);
+    if (names->round == ROUND_QUALIFIED || names->round == ROUND_AMBIGUOUS)
+        keep_oldest(meant);
     keep_closest(asker, meant);
     return meant->n > 0;
-}
-
-static const char *network_name(const struct names *names, int64_t id)
-{
-    for (size_t i = 0; i < names->networks_n; i++)
-        if (names->networks[i].id == id)
-            return names->networks[i].name;
-    return "";
 }
 
 /* "NAME.NETWORK", for the network of the asker's @address. Fills @q only if it is found. */
 static bool find_in_network(struct names *names, const struct named_task *asker,
                             struct named_address *address, struct question *q, struct meant *meant)
 {
-    cleanup_free char *suffix = str_printf(".%s", network_name(names, address->network_id));
+    cleanup_free char *suffix = str_printf(".%s", names_network(names, address->network_id));
     if (!str_ends(q->whole, suffix))
         return false;
     cleanup_free char *name =
@@ -656,13 +669,11 @@ static bool find_extra(const struct names *names, const struct named_task *asker
     return (!linked || split(linked, &q)) && extra_names_find(names, asker, q.whole, question, ret);
 }
 
-bool names_lookup(struct names *names, struct in_addr from, const char *name,
-                  struct name_answer *ret)
+static bool find_addresses(struct names *names, const struct named_task *asker, const char *name,
+                           struct name_answer *ret)
 {
     struct question q;
     struct meant meant;
-    names_refresh(names);
-    const struct named_task *asker = find_asker(names, from);
     if (find_extra(names, asker, name, EXTRA_ADDRESSES, ret))
         return true;
     bool is_service = find(names, &asker, name, &q, &meant);
@@ -680,13 +691,11 @@ bool names_has_node(struct names *names, const char *name)
     return named_node(names, name) != NULL;
 }
 
-bool names_services(struct names *names, struct in_addr from, const char *name,
-                    struct name_answer *ret)
+static bool find_ports(struct names *names, const struct named_task *asker, const char *name,
+                       struct name_answer *ret)
 {
     struct question q;
     struct meant meant;
-    names_refresh(names);
-    const struct named_task *asker = find_asker(names, from);
     if (find_extra(names, asker, name, EXTRA_PORTS, ret))
         return true;
     if (!find(names, &asker, name, &q, &meant)) {
@@ -699,13 +708,11 @@ bool names_services(struct names *names, struct in_addr from, const char *name,
     return true;
 }
 
-bool names_tasks(struct names *names, struct in_addr from, const char *name,
-                 struct name_answer *ret)
+static bool find_tasks(struct names *names, const struct named_task *asker, const char *name,
+                       struct name_answer *ret)
 {
     struct question q;
     struct meant meant;
-    names_refresh(names);
-    const struct named_task *asker = find_asker(names, from);
     if (find_extra(names, asker, name, EXTRA_TASKS, ret))
         return true;
     if (!find(names, &asker, name, &q, &meant))
@@ -713,6 +720,59 @@ bool names_tasks(struct names *names, struct in_addr from, const char *name,
     for (size_t i = 0; i < meant.n; i++)
         add_tasks(names, asker, meant.services[i], &q, false, ret);
     return true;
+}
+
+/* True if @name can be read as tasks.NAME or NAME.NETWORK, and so may have no stack in it. */
+static bool is_ambiguous(const struct names *names, const struct named_task *asker,
+                         const struct question *q)
+{
+    bool found = q->n == 2 && str_equal(q->labels[0], "tasks");
+    for (size_t i = 0; asker && q->n > 1 && i < asker->addresses_n; i++)
+        found |=
+            str_equal(q->labels[q->n - 1], names_network(names, asker->addresses[i].network_id));
+    return found;
+}
+
+typedef bool (*find_cb)(struct names *names, const struct named_task *asker, const char *name,
+                        struct name_answer *ret);
+
+/* See tenant_names.h. */
+static bool find_in_rounds(struct names *names, struct in_addr from, const char *name, find_cb cb,
+                           struct name_answer *ret)
+{
+    const struct dns_record *records;
+    struct question q;
+    size_t n;
+    names_refresh(names);
+    const struct named_task *asker = find_asker(names, from);
+    bool found = cb(names, asker, name, ret);
+    if (found || names->tenants.stacks_n == 0 || !split(name, &q) ||
+        names_records(names, q.whole, &records, &n))
+        return found;
+    const enum name_round skipped =
+        is_ambiguous(names, asker, &q) ? ROUND_QUALIFIED : ROUND_AMBIGUOUS;
+    while (!found && names->round++ < ROUND_AMBIGUOUS)
+        found = names->round != skipped && cb(names, asker, name, ret);
+    names->round = ROUND_TRUSTED;
+    return found;
+}
+
+bool names_lookup(struct names *names, struct in_addr from, const char *name,
+                  struct name_answer *ret)
+{
+    return find_in_rounds(names, from, name, find_addresses, ret);
+}
+
+bool names_services(struct names *names, struct in_addr from, const char *name,
+                    struct name_answer *ret)
+{
+    return find_in_rounds(names, from, name, find_ports, ret);
+}
+
+bool names_tasks(struct names *names, struct in_addr from, const char *name,
+                 struct name_answer *ret)
+{
+    return find_in_rounds(names, from, name, find_tasks, ret);
 }
 
 bool names_of(struct names *names, struct in_addr from, const struct in6_addr *address,
@@ -728,7 +788,7 @@ bool names_of(struct names *names, struct in_addr from, const struct in6_addr *a
                                                      : names->tasks[owner->task].service;
     if (service != SIZE_MAX && names->services[service].container) {
         snprintf(out, NAME_BYTES, "%s.%s", names->services[service].container,
-                 network_name(names, owner->network_id));
+                 names_network(names, owner->network_id));
         return true;
     }
     if (owner && extra_names_reverse(names, asker, owner, out))

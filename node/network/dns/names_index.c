@@ -87,6 +87,7 @@ static void forget(struct names *names)
     free(names->owners);
     free(names->nodes);
     free(names->networks);
+    tenant_names_release(&names->tenants);
     own_site_release(&names->site);
     task_specs_release(&names->specs);
     *names = (struct names){
@@ -118,7 +119,8 @@ void names_on_change(struct names *names, uint64_t tables)
 {
     const uint64_t relevant = TABLE_BIT(TABLE_SERVICE) | TABLE_BIT(TABLE_TASK) |
                               TABLE_BIT(TABLE_NODE) | TABLE_BIT(TABLE_NETWORK) |
-                              TABLE_BIT(TABLE_DNS_RECORD) | TABLE_BIT(TABLE_STACK);
+                              TABLE_BIT(TABLE_DNS_RECORD) | TABLE_BIT(TABLE_STACK) |
+                              TABLE_BIT(TABLE_TOKEN) | TABLE_BIT(TABLE_KEPT_NAME);
     if (tables & relevant)
         names->fresh = false;
 }
@@ -294,6 +296,7 @@ static void read_services(struct names *names)
                                     .name = str_copy(rows[i].name),
                                     .ports = rows[i].spec.ports,
                                     .ports_n = rows[i].spec.ports_n};
+        s->of_tenant = tenant_names_add(names, &rows[i]);
         rows[i].spec.ports = NULL;
         rows[i].spec.ports_n = 0;
         s->links = steal(&rows[i].spec.links);
@@ -504,10 +507,12 @@ void names_refresh(struct names *names)
     forget(names);
     read_networks(names);
     read_nodes(names);
+    tenant_names_read(names);
     read_services(names);
     own_site_init(&names->site, names->store, names->self);
     read_tasks(names);
     expand_hostnames(names);
+    tenant_names_finish(names);
     read_owners(names);
     store_list(names->store, TABLE_DNS_RECORD, BY_NONE, 0, &names->records, &names->records_n);
     if (names->records_n)
@@ -521,6 +526,14 @@ const struct named_node *names_node(const struct names *names, int64_t id)
         if (names->nodes[i].id == id)
             return &names->nodes[i];
     return NULL;
+}
+
+const char *names_network(const struct names *names, int64_t id)
+{
+    for (size_t i = 0; i < names->networks_n; i++)
+        if (names->networks[i].id == id)
+            return names->networks[i].name;
+    return "";
 }
 
 const struct named_owner *names_owner(const struct names *names, const struct in6_addr *address)

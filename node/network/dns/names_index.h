@@ -7,6 +7,7 @@
 
 #include "node/network/dns/extra_names.h"
 #include "node/network/dns/names.h"
+#include "node/network/dns/tenant_names.h"
 #include "node/task/network/same_site_nodes.h"
 #include "node/task/network/task_specs.h"
 #include "store/task/task_serving.h"
@@ -35,6 +36,7 @@ struct named_service {
     bool one_host;    /* see task_network_is_one_host() */
     bool prefer_site;
     bool has_routes;
+    bool of_tenant;
     struct named_address *statics; /* its static addresses; zeros for a family without one */
     size_t statics_n;
     struct named_address *addresses; /* that stand for its tasks */
@@ -119,6 +121,8 @@ struct names {
     int64_t cluster_network;    /* its id (store/network/cluster_network.h); 0: there is none */
     struct dns_record *records; /* by name */
     size_t records_n;
+    struct tenant_names tenants;
+    enum name_round round; /* of the lookup in progress; else ROUND_TRUSTED */
 };
 
 /* Make the index what the store is. */
@@ -135,6 +139,9 @@ bool names_share_network(const struct names *names, const struct named_task *ask
 
 /* Member @id, or NULL. */
 const struct named_node *names_node(const struct names *names, int64_t id);
+
+/* Return the name of the network @id in lower case, or "". */
+const char *names_network(const struct names *names, int64_t id);
 
 /* Whose @address is, or NULL. */
 const struct named_owner *names_owner(const struct names *names, const struct in6_addr *address);

@@ -2,8 +2,10 @@
 /* The level of changes that all members know. */
 #include "store/apply/apply.h"
 #include "store/apply/deploy/recording.h"
+#include "store/apply/network/apply_dns_claims.h"
 #include "store/apply/reserved_names.h"
 #include "store/level.h"
+#include "store/network/dns_claim.h"
 #include "store/resource_owner.h"
 
 #include <inttypes.h>
@@ -22,6 +24,8 @@ int apply_level_raise(struct apply *apply, const struct change_level_raise *chan
         kept_names_migrate(apply);
     if (active < DEPLOY_RECORD_LEVEL && change->level >= DEPLOY_RECORD_LEVEL)
         recording_migrate(apply);
+    if (active < DNS_CLAIM_LEVEL && change->level >= DNS_CLAIM_LEVEL)
+        dns_claims_migrate(apply);
     apply_event(apply, "cluster", cluster.uuid,
                 "feature level %" PRId64 " enabled: all nodes support it", cluster.level);
     return 0;

@@ -12,6 +12,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/apply/deploy/apply_rollback.h"
+#include "store/apply/network/apply_dns_claims.h"
 #include "store/apply/network/route_weights.h"
 #include "store/apply/service/apply_sidecars.h"
 #include "store/apply/service/deploy_hooks.h"
@@ -122,6 +123,7 @@ static int roll_back(struct apply *apply, struct service *service, int64_t revis
     if (!changed || service->revision == before)
         return err_set_reason(err, ERR_INVALID, REASON_REVISION_IS_CURRENT, title,
                               "service %s is already at revision %" PRId64 "", title, revision);
+    dns_claims_take(apply, service);
     apply_rollback_mark(apply, service,
                         &(struct deploy_rollback){.message = (char *)(uintptr_t)message});
     return 0;

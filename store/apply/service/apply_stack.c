@@ -14,6 +14,7 @@
 #include "store/apply/deploy/apply_rollback.h"
 #include "store/apply/deploy/recording.h"
 #include "store/apply/git/apply_git.h"
+#include "store/apply/network/apply_dns_claims.h"
 #include "store/apply/network/route_weights.h"
 #include "store/apply/offsite/apply_offsite.h"
 #include "store/apply/reserved_names.h"
@@ -25,6 +26,7 @@
 #include "store/apply/storage/volume_remounts.h"
 #include "store/apply/task/revision_proof.h"
 #include "store/level.h"
+#include "store/network/dns_claim.h"
 #include "store/network/egress.h"
 #include "store/network/route.h"
 #include "store/network/task_network.h"
@@ -213,6 +215,8 @@ static int deploy_stack(struct deploy *deploy, struct err *err)
     free(stack->project);
     stack->project = str_copy(deploy->change->project);
     stack->by_deployer |= deploy->change->by_deployer;
+    stack->by_tenant |= deploy->change->by_deployer && deploy->change->by_tenant &&
+                        store_level(apply->store) >= DNS_CLAIM_LEVEL;
     stack->revision++;
     stack->updated_ms = apply->now_ms;
     apply_put(apply, TABLE_STACK, stack);
@@ -607,6 +611,9 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
         rv = deploy_resources(&deploy, err);
     if (rv == 0)
         rv = deploy_services(&deploy, err);
+    if (rv == 0)
+        dns_claims_on_deploy(apply, &deploy.stack, deploy.services, deploy.services_n,
+                             change->by_tenant);
     if (rv == 0)
         rv = replication_deploy(apply, change, deploy.stack.id, first_new_id, err);
     if (rv == 0)

@@ -2,6 +2,7 @@
 #include "tests/unit/store/world.h"
 
 #include "node/network/dns/names.h"
+#include "store/level.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -375,6 +376,183 @@ static void a_shared_name_is_of_the_own_stack_and_else_of_an_admin(void **state)
     assert_true(means(w, asker, "postgres", "infra.postgres"));
 }
 
+/* --- tenants ---------------------------------------------------------------------------------- */
+
+enum deployer {
+    BY_CI,
+    BY_TENANT,
+};
+
+#define IN_LAN        "'networks': [{'network': 'lan', 'full': true}]"
+#define ALIASED(name) "'networks': [{'network': 'lan', 'full': true, 'aliases': ['" name "']}]"
+
+/* Deploy @stack with the one @service, whose spec has the @keys, with ' for ". */
+static void deploy_by(struct world *w, enum deployer who, const char *stack, const char *service,
+                      const char *keys)
+{
+    cleanup_of(change_stack_deploy) struct change_stack_deploy change = {0};
+    cleanup_of(stack) struct stack row = {0};
+    cleanup_free char *json =
+        str_printf("{'name': '%s', 'services': [{'name': '%s', 'spec': {'image': 'i', %s}}]}",
+                   stack, service, keys);
+    for (char *c = json; (c = strchr(c, '\''));)
+        *c = '"';
+    assert_int_equal(record_from_json(&change_stack_deploy_type, json, strlen(json), &change, NULL),
+                     0);
+    store_find(w->store, TABLE_STACK, stack, &row);
+    change.expected_revision = row.revision;
+    change.by_deployer = true;
+    change.by_tenant = who == BY_TENANT;
+    must(w, CHANGE_STACK_DEPLOY, &change);
+}
+
+static void remove_stack(struct world *w, char *stack, const char *service)
+{
+    cleanup_of(service) struct service row = {0};
+    assert_int_equal(store_find_service(w->store, stack, service, &row), 0);
+    must(w, CHANGE_STACK_REMOVE, &(struct change_stack_remove){.name = stack});
+    must(w, CHANGE_SERVICE_REMOVE, &(struct change_service_remove){.service_id = row.id});
+}
+
+/* Return the address of app.cache, which is in the networks app_default and lan. */
+static struct in_addr begin_tenants(struct world *w, int level)
+{
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = level});
+    cleanup_of(task) struct task task = place_cache(w, 1, ENDPOINT_DEFAULT);
+    return address(task.addresses[0].address);
+}
+
+static void add_token(struct world *w, char *a, char *b)
+{
+    char *stacks[] = {a, b};
+    unsigned char hash[32] = {(unsigned char)*a};
+    must(w, CHANGE_TOKEN_CREATE,
+         &(struct change_token_create){{.name = a,
+                                        .kind = TOKEN_CALL,
+                                        .role = TOKEN_DEPLOYER,
+                                        .stacks = stacks,
+                                        .stacks_n = b ? 2 : 1,
+                                        .hash = {hash, sizeof(hash)}}});
+}
+
+/* The ways in which a service can have the name @name. */
+static void deploy_with_name(struct world *w, enum deployer who, const char *stack, size_t way,
+                             const char *name)
+{
+    cleanup_free char *keys = way == 0   ? str_copy(IN_LAN)
+                              : way == 1 ? str_printf(ALIASED("%s"), name)
+                              : way == 2 ? str_printf(IN_LAN ", 'hostname': '%s'", name)
+                                         : str_printf(IN_LAN ", 'names': [{'name': '%s'}]", name);
+    deploy_by(w, who, stack, way == 0 ? name : "s", keys);
+}
+
+enum {
+    WAYS = 4,
+};
+
+static void a_name_stays_with_the_stack_that_had_it_first(void **state)
+{
+    struct world *w = *state;
+    const struct in_addr asker = begin_tenants(w, LEVEL_KNOWN);
+    for (size_t i = 0; i < 2 * WAYS * WAYS; i++) {
+        const size_t first = i % WAYS, second = i / WAYS % WAYS;
+        cleanup_free char *name = str_printf("sql%zu", i);
+        cleanup_free char *owner = str_printf("owner%zu", i);
+        cleanup_free char *rival = str_printf("a%zu", i);
+        cleanup_free char *title = str_printf("%s.%s", owner, first == 0 ? name : "s");
+        cleanup_free char *in_lan = str_printf("%s.lan", name);
+        deploy_by(w, BY_TENANT, rival, second == 0 ? name : "s", "'replicas': 0"); /* it is older */
+        deploy_with_name(w, i < WAYS * WAYS ? BY_CI : BY_TENANT, owner, first, name);
+        deploy_with_name(w, BY_TENANT, rival, second, name);
+        if (!means(w, asker, name, title) || (first != 3 && !means(w, asker, in_lan, title)))
+            fail_msg("the name of way %zu goes to way %zu", first, second);
+    }
+}
+
+static void a_tenant_hides_no_node_record_or_other_form_of_a_name(void **state)
+{
+    static const char *const names[] = {"n1", "printer", "db", "infra_sql", "infra-sql-1"};
+    struct world *w = *state;
+    const struct in_addr asker = begin_tenants(w, LEVEL_KNOWN);
+    must(w, CHANGE_DNS_SET,
+         &(struct change_dns_set){.name = "printer", .type = "A", .value = "192.168.1.20"});
+    deploy_by(w, BY_TENANT, "infra", "sql", IN_LAN ", 'replicas': 1");
+    run_task(w, "infra.sql", 1, HEALTH_NONE);
+    for (size_t i = 0; i < WAYS * ARRAY_SIZE(names); i++) {
+        const char *name = names[i / WAYS];
+        const struct in_addr askers[] = {asker, nobody};
+        cleanup_free char *rival = str_printf("a%zu", i);
+        int before[2];
+        struct in_addr first[2];
+        for (size_t k = 0; k < 2; k++) {
+            before[k] = count(w, askers[k], name);
+            first[k] = found.items[0].address;
+        }
+        deploy_with_name(w, BY_TENANT, rival, i % WAYS, name);
+        for (size_t k = 0; k < 2; k++)
+            if ((before[k] > 0 || i / WAYS == 1) &&
+                (count(w, askers[k], name) != before[k] ||
+                 (before[k] > 0 && found.items[0].address.s_addr != first[k].s_addr)))
+                fail_msg("way %zu hides %s from asker %zu", i % WAYS, name, k);
+    }
+    deploy_by(w, BY_TENANT, "sql", "tasks", IN_LAN);
+    assert_int_equal(count(w, asker, "tasks.sql"), 1);
+    assert_string_equal(found.items[0].target, "sql.1.infra");
+    deploy_by(w, BY_TENANT, "lan", "sql", IN_LAN);
+    assert_true(means(w, asker, "sql.lan", "infra.sql"));
+    deploy_by(w, BY_TENANT, "dotted", "s", ALIASED("sql.infra"));
+    assert_true(means(w, asker, "sql.infra", "infra.sql"));
+    deploy_by(w, BY_TENANT, "x_y", "z", IN_LAN);
+    deploy_by(w, BY_TENANT, "x", "y_z", IN_LAN);
+    assert_true(means(w, asker, "x_y_z", "x_y.z"));
+}
+
+static void a_name_waits_for_a_removed_stack_and_passes_on_when_it_is_given_up(void **state)
+{
+    struct world *w = *state;
+    const struct in_addr asker = begin_tenants(w, LEVEL_KNOWN);
+    deploy_by(w, BY_TENANT, "infra", "s", ALIASED("sql"));
+    deploy_by(w, BY_TENANT, "shop", "sql", IN_LAN);
+    assert_true(means(w, asker, "sql.shop", "shop.sql"));
+    remove_stack(w, "infra", "s");
+    deploy_by(w, BY_TENANT, "shop", "sql", IN_LAN);
+    assert_int_equal(count(w, asker, "sql"), -1);
+    deploy_by(w, BY_TENANT, "infra", "s", ALIASED("sql"));
+    assert_true(means(w, asker, "sql", "infra.s"));
+    deploy_by(w, BY_TENANT, "infra", "s", IN_LAN);
+    deploy_by(w, BY_TENANT, "late", "sql", IN_LAN);
+    assert_true(means(w, asker, "sql", "shop.sql"));
+    deploy_by(w, BY_CI, "ci", "sql", IN_LAN);
+    remove_stack(w, "ci", "sql");
+    assert_int_equal(count(w, asker, "sql"), -1);
+    deploy_by(w, BY_CI, "late", "sql", IN_LAN); /* grants it */
+    assert_true(means(w, asker, "sql", "late.sql"));
+}
+
+static void names_that_worked_before_the_upgrade_still_do(void **state)
+{
+    struct world *w = *state;
+    const struct in_addr asker = begin_tenants(w, LEVEL_KNOWN - 1);
+    add_token(w, "blue", "green");
+    add_token(w, "shop", NULL);
+    deploy_by(w, BY_TENANT, "blue", "web", ALIASED("api"));
+    deploy_by(w, BY_TENANT, "green", "web", ALIASED("api"));
+    deploy_by(w, BY_TENANT, "shop", "api", ALIASED("granted.test"));
+    deploy_by(w, BY_CI, "one", "s", ALIASED("pool"));
+    deploy_by(w, BY_CI, "two", "s", ALIASED("pool"));
+    for (int is_upgraded = 0; is_upgraded <= 1; is_upgraded++) {
+        if (is_upgraded)
+            must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = LEVEL_KNOWN});
+        assert_int_equal(store_count(w->store, TABLE_KEPT_NAME) > 0, is_upgraded);
+        assert_int_equal(count(w, asker, "api"), 2);
+        assert_int_equal(count(w, asker, "pool"), 2);
+        assert_true(means(w, asker, "granted.test", "shop.api"));
+        assert_true(means(w, asker, "shop_api", "shop.api"));
+    }
+    deploy_by(w, BY_TENANT, "late", "granted", ALIASED("granted.test"));
+    assert_true(means(w, asker, "granted.test", "shop.api"));
+}
+
 static void a_replica_gets_the_address_of_its_service(void **state)
 {
     struct world *w = *state;
@@ -453,6 +631,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(healthy_tasks_of_the_askers_stack_answer),
         TEST(a_service_has_one_address),
+        TEST(a_name_stays_with_the_stack_that_had_it_first),
+        TEST(a_tenant_hides_no_node_record_or_other_form_of_a_name),
+        TEST(a_name_waits_for_a_removed_stack_and_passes_on_when_it_is_given_up),
+        TEST(names_that_worked_before_the_upgrade_still_do),
         TEST(a_hostname_with_dots_has_only_an_address),
         TEST(replicas_are_found_by_their_hostnames_before_they_are_healthy),
         TEST(tasks_of_a_silent_node_are_an_answer_only_if_there_is_no_other),

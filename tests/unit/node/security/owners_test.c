@@ -159,7 +159,8 @@ static void every_table_and_kind_is_covered(void **state)
         size_t i = 0;
         while (i < ARRAY_SIZE(things) && (int)things[i].kind != kind)
             i++;
-        if (i == ARRAY_SIZE(things))
+        /* A claim refuses no deploy: see node/network/names_test.c. */
+        if (i == ARRAY_SIZE(things) && kind != OWNED_DNS_NAME)
             fail_msg("add a %s to things[]", owned_kind_names[kind]);
     }
 }
