@@ -126,6 +126,10 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
         cli_print_json(cli, &quota_info_type, reply.quotas, reply.quotas_n);
     else
         print_quotas(reply.quotas, reply.quotas_n, o->nodes);
+    cleanup_buf struct buf shares = BUF_INIT;
+    for (size_t i = 0; i < reply.default_shares_n && !cli->json && !o->nodes; i++)
+        add_shares(&reply.default_shares[i], &shares);
+    fputs(str_or_empty(shares.data), stdout);
     quota_disk_warn_listed(&reply);
     return 0;
 }
@@ -135,7 +139,8 @@ static const struct command quota_ls = {
     .usage = "[--nodes] [--json]",
     .summary = "list quotas and what counts against them",
     .details = "List quotas. Memory, CPUs and tasks are shown as what the services declare,\n"
-               "and the limit. A token that is limited to stacks sees only their quotas.",
+               "and the limit. A token that is limited to stacks sees only their quotas, and\n"
+               "also their shares of networks, volumes, secrets, ports, hosts and services.",
     .examples = "  wherry cluster quota ls\n"
                 "  wherry cluster quota ls --nodes\n",
     .options =

@@ -41,6 +41,9 @@ struct quota_info {
 struct quota_list_reply {
     struct quota_info *quotas;
     size_t quotas_n;
+    /* For each stack of a limited token: the shares that no quota names. */
+    struct quota_info *default_shares;
+    size_t default_shares_n;
 } RECORD(quota_list_reply);
 
 #endif

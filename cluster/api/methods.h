@@ -214,7 +214,7 @@ enum verb_flags {
     X("network.check", network_check_request, network_check, api_network_check, VERB_MEMBERS)      \
     X("network.create", network_create_request, empty, api_network_create, VERB_DEPLOYER)          \
     X("network.list", name_request, network_list_reply, api_network_list, VERB_READ | VERB_SEE)    \
-    X("network.remove", name_request, empty, api_network_remove, VERB_DEPLOYER)                    \
+    X("network.remove", name_request, empty, api_network_remove, VERB_DEPLOY)                      \
     X("network.ports", network_ports_request, network_ports_reply, api_network_ports,              \
       VERB_MEMBERS | VERB_DEPLOYER)                                                                \
     X("network.routes", network_routes_request, network_routes_reply, api_network_routes,          \
@@ -308,14 +308,17 @@ enum verb_flags {
       VERB_CONTAINER)                                                                              \
     X("docker.link", docker_link_request, empty, api_docker_link, VERB_ANYTIME | VERB_LOCAL)       \
     X("docker.inspect", empty, docker_access, api_docker_inspect, 0)                               \
-    X("volume.list", volume_request, volume_list_reply, api_volume_list, VERB_CONTAINER)           \
-    X("volume.inspect", volume_request, volume_list_reply, api_volume_inspect, VERB_CONTAINER)     \
+    X("volume.list", volume_request, volume_list_reply, api_volume_list,                           \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("volume.inspect", volume_request, volume_list_reply, api_volume_inspect,                     \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
     X("volume.create", volume_request, empty, api_volume_create, VERB_CONTAINER | VERB_CATCH_UP)   \
     X("volume.remove", volume_remove_request, empty, api_volume_remove,                            \
-      VERB_CONTAINER | VERB_CATCH_UP)                                                              \
+      VERB_CONTAINER | VERB_CATCH_UP | VERB_DEPLOY)                                                \
     X("volume.pack", volume_copy_request, job_reply, api_volume_pack, VERB_CONTAINER)              \
     X("volume.unpack", volume_copy_request, job_reply, api_volume_unpack, VERB_CONTAINER)          \
-    X("volume.locate", volume_request, volume_locate_reply, api_volume_locate, VERB_CATCH_UP)      \
+    X("volume.locate", volume_request, volume_locate_reply, api_volume_locate,                     \
+      VERB_CATCH_UP | VERB_DEPLOY)                                                                 \
     X("volume.start_empty", start_empty_request, start_empty_reply, api_volume_start_empty,        \
       VERB_CONTAINER | VERB_CATCH_UP)                                                              \
     X("storage.check", name_request, empty, api_storage_check, VERB_MEMBERS | VERB_SEE)            \

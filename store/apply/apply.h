@@ -114,6 +114,9 @@ void stopped_slots_start(struct apply *apply, struct service *service);
 void files_times_revise(struct apply *apply, struct service *service, const struct spec *spec,
                         const struct service *siblings, size_t siblings_n);
 
+/* Return true if a task has @revision, or if a rollback of its service would go there. */
+bool revision_is_needed(struct apply *apply, const struct revision *revision);
+
 /* As service_revise(), where the services of the stack are at hand. */
 bool service_revise_among(struct apply *apply, struct service *service, const struct spec *spec,
                           const char *cause, const struct service *siblings, size_t siblings_n);
@@ -327,6 +330,10 @@ void contents_collect(struct apply *apply, const char *stack);
  * the difference. Before any other kind of change, and at the end of a batch, it must be done. */
 void contents_collect_later(struct apply *apply, const char *stack);
 void contents_collect_now(struct apply *apply);
+
+/* Return true if a service of @record has the version @source, such as "app_site@3". */
+bool deploy_record_has_content(const struct deploy_record *record, enum content_kind kind,
+                               const char *source);
 
 /* --- apply_docker_run.c ----------------------------------------------------------------------- */
 

@@ -82,3 +82,13 @@ const struct deploy_record *deploy_history_target_of(const struct deploy_history
     while (record && !is_trusted(history, record));
     return record;
 }
+
+bool deploy_history_needs(const struct deploy_history *history, const struct deploy_record *record)
+{
+    const struct deploy_record *last = deploy_history_last(history);
+    const struct deploy_record *target = deploy_history_target(history);
+    const bool has_data_of_target =
+        target && record->number == target->number + 1 && record->backup.volumes_n > 0;
+    return record == last || record == target || record == deploy_history_origin(history, last) ||
+           has_data_of_target;
+}

@@ -56,4 +56,7 @@ const struct deploy_record *deploy_history_target(const struct deploy_history *h
 const struct deploy_record *deploy_history_target_of(const struct deploy_history *history,
                                                      const struct deploy_record *record);
 
+/* Return true if @record must be kept: it is the last, or a rollback of the last would need it. */
+bool deploy_history_needs(const struct deploy_history *history, const struct deploy_record *record);
+
 #endif

@@ -7,6 +7,7 @@
 #include <ctype.h>
 
 enum {
+    PART_MAX = 32, /* of the names of its stack and its service, in that of a volume */
     HASH_BYTES = 6,
     HASH_DIGITS = 2 * HASH_BYTES,
     LABEL_MAX = 20,
@@ -46,7 +47,7 @@ bool slot_copy_has(const struct slot_copy *copy, const char *target)
 
 static char *prefix_of(const char *stack, const char *service)
 {
-    return str_printf("_%.32s.%.32s.", stack, service);
+    return str_printf("_%.*s.%.*s.", PART_MAX, stack, PART_MAX, service);
 }
 
 char *slot_volume_name(const char *stack, const char *service, int64_t slot, int64_t generation,
@@ -77,6 +78,14 @@ bool slot_volume_is_name(const char *name)
         return false;
     const char *rest = dash + 1 + HASH_DIGITS;
     return *rest == '\0' || *rest == '.';
+}
+
+char *slot_volume_stack(const char *name)
+{
+    if (!slot_volume_is_name(name))
+        return NULL;
+    const size_t len = strcspn(name + 1, ".");
+    return len > 0 && len < PART_MAX ? str_printf("%.*s", (int)len, name + 1) : NULL;
 }
 
 int64_t slot_volume_slot(const char *name, const char *stack, const char *service)

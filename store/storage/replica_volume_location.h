@@ -136,6 +136,10 @@ char *slot_volume_name(const char *stack, const char *service, int64_t slot, int
 /* True for the names that slot_volume_name() makes. */
 bool slot_volume_is_name(const char *name);
 
+/* Return the stack of the slot volume @name as a new string. Returns NULL if it is none, or if the
+ * stack's name may have been shortened. */
+char *slot_volume_stack(const char *name);
+
 /* Return the slot that the volume @name belongs to, or -1 if it is not a slot volume of
  * @stack.@service. Long stack and service names are shortened in volume names, so more than one
  * service may match. */

@@ -544,7 +544,7 @@ await test("roles: a viewer is offered no change, a deployer only its own stacks
   await button("Log in").click();
   await see("report");
   assert.deepEqual(await page.locator("h2").allTextContents(), ["shop"]);
-  assert.doesNotMatch(await screens(), /Images|Volumes/);
+  assert.doesNotMatch(await screens(), /Images/);
   await go("stacks/shop.db");
   await button("Scale shop.db").waitFor();
   await lab("w 1 token rm ours");

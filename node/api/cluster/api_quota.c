@@ -5,9 +5,12 @@
 #include "base/base.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
+#include "store/level.h"
+#include "store/quota/cluster_resource_limits.h"
 #include "store/quota/disk_quota_remaining.h"
 #include "store/quota/quota_demand.h"
 #include "store/quota/quota_scope.h"
+#include "store/resource_owner.h"
 
 static bool sees_any(const struct caller *caller, const struct stack_quota *quota)
 {
@@ -68,6 +71,20 @@ static void describe_disk(struct store *store, const struct disk_balance *balanc
     }
 }
 
+static void add_default_shares(struct store *store, char *stack, struct quota_list_reply *reply)
+{
+    cleanup_of(quota_cover) struct quota_cover cover = {0};
+    if (store_level(store) < QUOTA_SHARES_LEVEL || !stack_has_tenant(store, stack))
+        return;
+    quota_cover_get(store, stack, &cover);
+    const struct stack_quota quota = {
+        .name = stack, .stacks = &stack, .stacks_n = 1, .limits = quota_default_shares(&cover)};
+    LIST_ADD(reply->default_shares) =
+        (struct quota_info){.name = str_copy(stack),
+                            .limits = quota.limits,
+                            .declared = quota_demand_for(store, &quota, stack)};
+}
+
 static int by_title(const void *a, const void *b)
 {
     const struct quota_info *x = a, *y = b;
@@ -91,6 +108,8 @@ void api_quota_list(struct api_call *c, const void *request)
         describe_disk(c->daemon->store, &balance, &reply.quotas[i]);
     if (reply.quotas_n > 0)
         qsort(reply.quotas, reply.quotas_n, sizeof(*reply.quotas), by_title);
+    for (size_t i = 0; i < c->caller.token.stacks_n; i++)
+        add_default_shares(c->daemon->store, c->caller.token.stacks[i], &reply);
     api_reply(c, &reply);
 }
 

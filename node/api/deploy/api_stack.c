@@ -154,6 +154,25 @@ static void deploy(struct deploying *w)
 
 static void on_added(void *arg, const struct change_result *result);
 
+static size_t count_records(const struct deploying *w)
+{
+    struct store *store = w->call->daemon->store;
+    cleanup_of(stack) struct stack stack = {0};
+    cleanup_history struct deploy_history history = {0};
+    if (w->adds.n > 0 && store_find(store, TABLE_STACK, str_or_empty(w->request.name), &stack) == 0)
+        store_list(store, TABLE_DEPLOY_RECORD, BY_STACK_ID, stack.id, &history.records, &history.n);
+    return history.n;
+}
+
+/* See store/apply/quota/old_versions.h. */
+static void warn_of_lost_history(struct deploying *w)
+{
+    if (count_records(w) < w->records_n)
+        LIST_ADD(w->reply.warnings) =
+            str_copy("the stack's share of configs and secrets is full, so their oldest versions "
+                     "were removed, and you can no longer roll back to the deploys that had them");
+}
+
 /* What its configs and secrets are comes before what has them: alone, it is small. */
 static void add_contents(struct deploying *w)
 {
@@ -173,7 +192,8 @@ static void on_added(void *arg, const struct change_result *result)
         deploying_free(w);
         return;
     }
-    w->added++;
+    if (++w->added == w->adds.n)
+        warn_of_lost_history(w);
     add_contents(w);
 }
 
@@ -184,6 +204,7 @@ static void on_deploy_checked(struct deploying *w)
     w->reply.findings = steal(&w->plan.findings);
     w->reply.findings_n = w->plan.findings_n;
     w->plan.findings_n = 0;
+    w->records_n = count_records(w);
     add_contents(w);
 }
 

@@ -27,7 +27,8 @@ struct deploying {
     struct plan_reply plan;    /* holds the findings, even for a deploy */
     /* The new versions of configs and secrets that the deploy must store. */
     struct content_adds adds;
-    size_t added; /* how many of @adds have been stored so far */
+    size_t added;     /* how many of @adds have been stored so far */
+    size_t records_n; /* how many deploys the history of the stack had before that */
     /* The remaining fields are used only by the checks. */
     struct path_survey survey; /* what the nodes have at the request's host paths */
     struct plan_facts facts;   /* the nodes' disk space, images and volumes */

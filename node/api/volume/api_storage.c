@@ -14,6 +14,7 @@
 #include "node/common/daemon.h"
 #include "node/common/data_loss_check_input.h"
 #include "node/common/job_pools.h"
+#include "node/security/auth/volume_rights.h"
 #include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
@@ -113,6 +114,12 @@ void api_volume_locate(struct api_call *c, const void *request)
     record_free_list(&service_type, services, services_n);
     if (slot_volume_is_name(str_or_empty(r->volume)))
         add_slot_volume(c->daemon, r->volume, &reply);
+    /* The dispatcher filters by the stack, which may be gone. */
+    for (size_t i = 0; i < reply.volumes_n && caller_is_limited(&c->caller); i++) {
+        const struct owner owner = volume_rights_owner(store, reply.volumes[i].name);
+        free(reply.volumes[i].stack);
+        reply.volumes[i].stack = str_copy(owner.stack);
+    }
     store_each(store, TABLE_NODE, on_node, &reply);
     api_reply(c, &reply);
 }

@@ -17,6 +17,7 @@
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
+#include "node/security/auth/volume_rights.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/standalone/standalone.h"
 #include "node/task/storage/kept_files.h"
@@ -39,6 +40,7 @@ enum {
 struct known {
     char *name;
     char *stack; /* "" when it was removed */
+    struct owner owner;
     bool home;
     bool is_left;    /* a directory of its name here is not the one that services use */
     char *folder;    /* a user's, which has its content */
@@ -109,6 +111,7 @@ static void read_state(struct work *w, struct daemon *d)
         struct known *k = &w->known[w->known_n++];
         struct stack stack;
         k->name = str_copy(str_or_empty(volumes[i].name));
+        k->owner = owner_of_volume(d->store, &volumes[i]);
         k->home = volumes[i].home_node_id == d->id;
         k->is_left = !k->home && !volume_is_anywhere(&volumes[i]) &&
                      (volumes[i].home_node_id != 0 || *str_or_empty(volumes[i].home_name));
@@ -358,6 +361,15 @@ static void describe(struct work *w, struct volume_state *v, struct volume_info 
         describe_old(w, out);
 }
 
+/* The dispatcher filters by the stack, which may be gone. Containers have no mark of theirs. */
+static void describe_for_tenant(const struct owner *owner, struct volume_info *info)
+{
+    free(info->stack);
+    info->stack = str_copy(owner->stack);
+    while (info->users_n > 0)
+        free(info->users[--info->users_n]);
+}
+
 static void work_list(struct work *w)
 {
     struct volume_state *volumes;
@@ -371,6 +383,9 @@ static void work_list(struct work *w)
     w->reply.volumes = mem_alloc(n, sizeof(*w->reply.volumes));
     for (size_t i = 0; i < n; i++) {
         const struct known *k = find_known(w, volumes[i].name);
+        const struct owner owner = k ? k->owner : volume_rights_owner(NULL, volumes[i].name);
+        if (!volume_rights_sees(&w->call->caller, &owner))
+            continue;
         if (k && *str_or_empty(k->folder)) {
             free(volumes[i].path);
             volumes[i].path = str_copy(k->folder);
@@ -379,7 +394,10 @@ static void work_list(struct work *w)
             volumes[i].size_cut = true;
         else
             volume_measure(&volumes[i], &entries);
-        describe(w, &volumes[i], &w->reply.volumes[w->reply.volumes_n++]);
+        struct volume_info *info = &w->reply.volumes[w->reply.volumes_n++];
+        describe(w, &volumes[i], info);
+        if (caller_is_limited(&w->call->caller))
+            describe_for_tenant(&owner, info);
     }
     volume_list_free(volumes, n);
 }
@@ -397,6 +415,11 @@ void api_volume_inspect(struct api_call *c, const void *request)
     const struct volume_request *r = request;
     if (!*str_or_empty(r->volume)) {
         api_fail_with(c, ERR_INVALID, "no volume specified");
+        return;
+    }
+    struct err err;
+    if (volume_rights_check_read(c->daemon->store, &c->caller, r->volume, &err) < 0) {
+        api_fail(c, &err);
         return;
     }
     struct work *w = begin(c, r->node, r->volume, r, work_list);
@@ -592,6 +615,11 @@ void api_volume_remove(struct api_call *c, const void *request)
     const struct volume_remove_request *r = request;
     if (!*str_or_empty(r->volume)) {
         api_fail_with(c, ERR_INVALID, "no volume specified");
+        return;
+    }
+    struct err err;
+    if (volume_rights_check_request(c->daemon->store, &c->caller, r, &err) < 0) {
+        api_fail(c, &err);
         return;
     }
     if (!r->only_old && api_remove_replicated(c, r))

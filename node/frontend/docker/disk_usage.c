@@ -94,6 +94,7 @@ static void usage(struct docker_request *q)
 }
 
 const struct docker_route docker_disk_usage_routes[] = {
-    {"GET", "/system/df", usage, "volume.list", 0},
+    /* It is about the whole cluster, so it requires admin. */
+    {"GET", "/system/df", usage, "volume.prune", 0},
     {0},
 };

@@ -5,6 +5,7 @@
 #include "base/net/netip.h"
 #include "base/reason.h"
 #include "node/security/auth/rights.h"
+#include "store/change.h"
 #include "store/git/git_state.h"
 #include "store/network/forward_auth.h"
 #include "store/network/route.h"
@@ -13,6 +14,11 @@
 #include "store/store.h"
 
 #include <sys/param.h>
+
+enum {
+    OWN_ADDRESSES_MAX = 2 << 16, /* of IPv4, in the subnets that a tenant's stack has chosen */
+    OWN_PREFIX6_MIN = 48,
+};
 
 char *address_rights_network_name(const char *stack, const struct deploy_network *network)
 {
@@ -53,6 +59,64 @@ int address_rights_check_subnet(struct store *store, const char *network, const 
                    "network %.50s: subnet %.43s is not a private range, so it can take over "
                    "traffic to real hosts: using it requires the admin role",
                    str_or_empty(network), subnet);
+}
+
+static int64_t count_addresses4(const char *subnet)
+{
+    struct network_prefix range;
+    if (!netprefix_parse(str_or_empty(subnet), &range) || !netprefix_valid(&range) ||
+        !netip_is4(&range.address))
+        return 0;
+    return INT64_C(1) << (128 - range.length);
+}
+
+/* The addresses of the networks of the stack that @change does not give a subnet. */
+static int64_t count_other_addresses(struct store *store, const struct change_stack_deploy *change)
+{
+    struct network *rows;
+    size_t n;
+    int64_t sum = 0;
+    store_list(store, TABLE_NETWORK, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        bool counts = rows[i].own_range &&
+                      str_equal(owner_of(store, OWNED_NETWORK, rows[i].name).stack, change->name);
+        for (size_t k = 0; k < change->own_networks_n && counts; k++) {
+            cleanup_free char *name =
+                address_rights_network_name(change->name, &change->own_networks[k]);
+            counts =
+                !str_equal(name, rows[i].name) || !*str_or_empty(change->own_networks[k].prefix);
+        }
+        sum += counts ? count_addresses4(rows[i].prefix) : 0;
+    }
+    record_free_list(&network_type, rows, n);
+    return sum;
+}
+
+int address_rights_check_sizes(struct store *store, const struct caller *caller,
+                               const struct change_stack_deploy *change, struct err *err)
+{
+    const struct deploy_network *added = NULL;
+    int64_t sum = 0;
+    for (size_t i = 0; i < change->own_networks_n && caller_is_limited(caller); i++) {
+        const struct deploy_network *network = &change->own_networks[i];
+        cleanup_free char *name = address_rights_network_name(change->name, network);
+        struct network_prefix range;
+        if (address_rights_is_new_subnet(store, name, network->prefix6, &range) &&
+            range.length < OWN_PREFIX6_MIN)
+            return err_set(err, ERR_DENIED,
+                           "network %.50s: subnet %.43s is too large for this token (limit /%d); "
+                           "choose a smaller one, or leave it out",
+                           name, network->prefix6, OWN_PREFIX6_MIN);
+        if (address_rights_is_new_subnet(store, name, network->prefix, &range))
+            added = network;
+        sum += count_addresses4(network->prefix);
+    }
+    if (!added || sum + count_other_addresses(store, change) <= OWN_ADDRESSES_MAX)
+        return 0;
+    return err_set(err, ERR_DENIED,
+                   "network %.50s: subnet %.43s is too large for this token: a stack's subnets may "
+                   "add up to two /16; choose a smaller one, or leave it out",
+                   str_or_empty(added->name), added->prefix);
 }
 
 /* A wildcard covers one label. */

@@ -12,6 +12,7 @@
 #include "store/model.h"
 
 struct caller;
+struct change_stack_deploy;
 struct err;
 struct network_prefix;
 struct store;
@@ -28,6 +29,11 @@ bool address_rights_is_new_subnet(struct store *store, const char *network, cons
  * An empty or malformed subnet passes, because the store validates it later. */
 int address_rights_check_subnet(struct store *store, const char *network, const char *subnet,
                                 struct err *err);
+
+/* Return ERR_DENIED if @caller is limited to stacks, and a new subnet of @change would leave too
+ * little of the private ranges to others. The subnets that the stack has already may stay. */
+int address_rights_check_sizes(struct store *store, const struct caller *caller,
+                               const struct change_stack_deploy *change, struct err *err);
 
 /* Return ERR_DENIED if @token is limited to domains and @host is in none of them, or if a token
  * that does not cover @stack has a more specific domain that contains @host. */

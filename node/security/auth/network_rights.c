@@ -90,3 +90,18 @@ int network_rights_check(struct store *store, const struct caller *caller,
     }
     return rv;
 }
+
+int network_rights_check_remove(struct store *store, const struct caller *caller, const char *name,
+                                struct err *err)
+{
+    const struct owner owner = owner_of(store, OWNED_NETWORK, name);
+    if (owner.kind == OWNER_STACK && caller_sees(caller, owner.stack))
+        return 0;
+    if (owner.kind == OWNER_CLUSTER)
+        return err_set(err, ERR_DENIED,
+                       "network %.110s belongs to no stack: removing it requires a token for all "
+                       "stacks",
+                       name);
+    return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NETWORK, name,
+                          "no such network: %.130s", name);
+}

@@ -20,4 +20,9 @@ struct store;
 int network_rights_check(struct store *store, const struct caller *caller,
                          const struct change_stack_deploy *change, struct err *err);
 
+/* Return an error unless the network @name belongs to a stack of the limited @caller. Another
+ * stack's network gives the same error as one that does not exist. */
+int network_rights_check_remove(struct store *store, const struct caller *caller, const char *name,
+                                struct err *err);
+
 #endif

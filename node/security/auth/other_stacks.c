@@ -40,7 +40,10 @@ static const char *disguise(struct store *store, const struct caller *caller, co
     cleanup_of(service) struct service service = {0};
     if (err->reason == REASON_SUBNET_OVERLAP)
         return other_stacks_own(store, caller, OWNED_NETWORK, word) ? "of another stack" : word;
-    const bool hidden = store_find(store, TABLE_SERVICE, word, &service) == 0 &&
+    const char *dot = strchr(word, '.');
+    cleanup_free char *title = /* of a task, its service */
+        str_printf("%.*s", (int)((dot ? strchrnul(dot + 1, '.') : word) - word), word);
+    const bool hidden = store_find(store, TABLE_SERVICE, title, &service) == 0 &&
                         !caller_sees(caller, service.stack);
     return hidden ? "another stack" : word;
 }
@@ -48,7 +51,7 @@ static const char *disguise(struct store *store, const struct caller *caller, co
 void other_stacks_hide(struct store *store, const struct caller *caller, struct err *err)
 {
     cleanup_buf struct buf text = BUF_INIT;
-    if (err->code != ERR_EXISTS || !caller_is_limited(caller))
+    if ((err->code != ERR_EXISTS && err->reason != REASON_IN_USE) || !caller_is_limited(caller))
         return;
     if (err->reason == REASON_SITE_EXISTS && is_hidden_host(store, caller, err->object)) {
         buf_printf(&text, "%s is in use by another stack; use another name", err->object);

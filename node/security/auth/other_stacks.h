@@ -16,8 +16,9 @@ struct err;
 bool other_stacks_own(struct store *store, const struct caller *caller, enum owned_kind kind,
                       const char *name);
 
-/* The store does not know who asks, so its ERR_EXISTS says who has the port, subnet or host name.
- * Take that out of the message of @err unless @caller sees it. The code, reason and object stay. */
+/* The store does not know who asks, so its ERR_EXISTS says who has the port, subnet or host name,
+ * and its REASON_IN_USE who uses a network. Take that out of the message of @err unless @caller
+ * sees it. The code, reason and object stay. */
 void other_stacks_hide(struct store *store, const struct caller *caller, struct err *err);
 
 #endif

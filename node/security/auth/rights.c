@@ -16,6 +16,7 @@
 #include "node/security/auth/stack_access.h"
 #include "node/security/auth/takeover_risks.h"
 #include "node/security/auth/vm_isolation_rules.h"
+#include "node/security/auth/volume_rights.h"
 #include "runtime/image/image.h"
 #include "store/git/git_state.h"
 #include "store/network/route.h"
@@ -530,6 +531,8 @@ static int check_deploy(struct store *store, const struct caller *caller,
         rv = check_own_volume(store, caller, stack, &change->own_volumes[i], err);
     for (size_t i = 0; i < change->own_networks_n && rv == 0; i++)
         rv = check_own_network(store, stack, &change->own_networks[i], err);
+    if (rv == 0)
+        rv = address_rights_check_sizes(store, caller, change, err);
     for (size_t i = 0; i < change->services_n && rv == 0; i++)
         rv = check_spec(store, caller, stack, &change->services[i], err);
     return rv < 0 ? rv : network_rights_check(store, caller, change, err);
@@ -675,6 +678,12 @@ int rights_check_change(struct store *store, const struct caller *caller, int ki
     if (kind == CHANGE_STACK_DEPLOY)
         return check_deploy(store, caller, body, err)
                    ?: offsite_rights_check_deploy(store, caller, body, err);
+    if (kind == CHANGE_VOLUME_REMOVE)
+        return volume_rights_check_remove(
+            store, caller, str_or_empty(((const struct change_volume_remove *)body)->name), err);
+    if (kind == CHANGE_NETWORK_REMOVE && caller_is_limited(caller))
+        return network_rights_check_remove(
+            store, caller, str_or_empty(((const struct change_network_remove *)body)->name), err);
     if (kind >= CHANGE_CONTENT_ADD && kind <= CHANGE_VOLUME_CREATE)
         return check_by_hand(store, caller, kind, body, err);
     if (kind == CHANGE_STACK_REMOVE)

@@ -59,6 +59,7 @@ SCOPE(api_git_resume, GUARD_CHANGE);
 SCOPE(api_git_remove, GUARD_CHANGE);
 SCOPE(api_content_remove, GUARD_CHANGE);
 SCOPE(api_ingress_weight, GUARD_CHANGE);
+SCOPE(api_network_remove, GUARD_CHANGE);
 
 /* --- handlers --------------------------------------------------------------------------------- */
 
@@ -102,6 +103,12 @@ SCOPE(api_offsite_request, GUARD_HANDLER);
 SCOPE(api_site_inspect, GUARD_HANDLER);
 SCOPE(api_ingress_pause, GUARD_HANDLER);
 SCOPE(api_ingress_log, GUARD_HANDLER);
+
+/* A volume outlives its stack, so volume_rights.h finds its owner. */
+SCOPE(api_volume_list, GUARD_HANDLER);
+SCOPE(api_volume_inspect, GUARD_HANDLER);
+SCOPE(api_volume_remove, GUARD_HANDLER);
+SCOPE(api_volume_locate, GUARD_HANDLER);
 
 /* They say which key the token can use instead. */
 SCOPE(api_age_create, GUARD_HANDLER);

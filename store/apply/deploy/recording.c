@@ -48,18 +48,15 @@ static void save_guessed(struct apply *apply, struct deploy_history *history)
 
 static void trim_history(struct apply *apply, struct deploy_history *history, const char *stack)
 {
-    const struct deploy_record *target = deploy_history_target(history);
-    const struct deploy_record *origin =
-        deploy_history_origin(history, deploy_history_last(history));
+    cleanup_free bool *is_needed = mem_alloc(history->n, sizeof(bool));
+    for (size_t age = 0; age < history->n; age++) /* before fit_record() empties any */
+        is_needed[age] = deploy_history_needs(history, &history->records[history->n - 1 - age]);
     size_t bytes = 0;
     bool has_dropped = false;
     for (size_t age = 0; age < history->n; age++) {
         struct deploy_record *record = &history->records[history->n - 1 - age];
         bytes += fit_record(record);
-        const bool has_data_of_target =
-            target && record->number == target->number + 1 && record->backup.volumes_n > 0;
-        if (age == 0 || record == target || record == origin || has_data_of_target ||
-            (age < DEPLOY_RECORDS_KEPT && bytes <= DEPLOY_HISTORY_BYTES))
+        if (is_needed[age] || (age < DEPLOY_RECORDS_KEPT && bytes <= DEPLOY_HISTORY_BYTES))
             continue;
         apply_delete(apply, TABLE_DEPLOY_RECORD, record->id);
         has_dropped = true;

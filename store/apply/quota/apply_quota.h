@@ -26,7 +26,8 @@ struct quota_gate {
 void quota_gate_open(struct apply *apply, const struct change *change, struct quota_gate *ret_gate);
 
 /* Free @gate and return @rv, the handler's result, or ERR_DENIED if the handler has raised a
- * demand beyond its quota. A demand that stays the same or shrinks is always allowed. */
+ * demand beyond its quota. A demand that stays the same or shrinks is always allowed. Old
+ * versions of configs and secrets make room for a new one first (old_versions.h). */
 int quota_gate_close(struct apply *apply, struct quota_gate *gate, int rv, struct err *err);
 
 /* Return true if a quota has no room for another run of the job @service. *@ret_why is then the

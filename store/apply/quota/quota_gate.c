@@ -4,10 +4,13 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/quota/old_versions.h"
 #include "store/level.h"
 #include "store/quota/cluster_resource_limits.h"
 #include "store/quota/quota_demand.h"
 #include "store/resource_owner.h"
+
+#include <sys/param.h>
 
 /* An automatic rollback is not here: it must be able to restore what ran before. */
 static const char *stack_that_may_grow(const struct change *change)
@@ -79,7 +82,11 @@ int quota_gate_close(struct apply *apply, struct quota_gate *gate, int rv, struc
 {
     for (size_t i = 0; i < gate->cover.quotas_n && rv == 0; i++) {
         const struct stack_quota *quota = &gate->cover.quotas[i];
-        const struct quota_amounts after = quota_demand_for(apply->store, quota, gate->stack);
+        struct quota_amounts after = quota_demand_for(apply->store, quota, gate->stack);
+        const int64_t most = MAX(quota->limits.secrets_bytes, gate->before[i].secrets_bytes);
+        while (quota->limits.secrets_bytes > 0 && after.secrets_bytes > most &&
+               old_versions_drop_one(apply, gate->stack))
+            after = quota_demand_for(apply->store, quota, gate->stack);
         cleanup_buf struct buf excess = BUF_INIT;
         if (quota_excess_text(&quota->limits, &after, &gate->before[i], &excess))
             rv = refuse(gate, quota, excess.data, err);

@@ -160,16 +160,23 @@ static bool is_kept(struct apply *apply, const struct content *content)
            newest.id == content->id;
 }
 
+bool deploy_record_has_content(const struct deploy_record *record, enum content_kind kind,
+                               const char *source)
+{
+    for (size_t i = 0; i < record->services_n; i++)
+        if (!record->services[i].removed &&
+            spec_has_content(&record->services[i].spec, kind, source))
+            return true;
+    return false;
+}
+
 /* The record of a deploy may have the only spec of a service that was pruned since. */
 static bool is_recorded(const struct deploy_history *history, const struct content *content)
 {
     cleanup_free char *source = content_source(content);
     for (size_t i = 0; i < history->n; i++)
-        for (size_t k = 0; k < history->records[i].services_n; k++) {
-            const struct recorded_service *service = &history->records[i].services[k];
-            if (!service->removed && spec_has_content(&service->spec, content->kind, source))
-                return true;
-        }
+        if (deploy_record_has_content(&history->records[i], content->kind, source))
+            return true;
     return false;
 }
 

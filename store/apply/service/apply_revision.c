@@ -31,21 +31,23 @@ static bool is_used(struct apply *apply, int64_t service_id, int64_t revision)
     return used;
 }
 
+bool revision_is_needed(struct apply *apply, const struct revision *revision)
+{
+    cleanup_of(service) struct service service = {0};
+    store_get(apply->store, TABLE_SERVICE, revision->service_id, &service);
+    return revision->revision == service.stable_revision ||
+           is_used(apply, revision->service_id, revision->revision);
+}
+
 void revisions_trim(struct apply *apply, int64_t service_id)
 {
-    struct service service;
-    if (store_get(apply->store, TABLE_SERVICE, service_id, &service) < 0)
-        service = (struct service){0};
     struct revision *revisions;
     size_t n;
     store_list(apply->store, TABLE_REVISION, BY_SERVICE_ID, service_id, &revisions, &n);
-    for (size_t i = 0; i + REVISIONS_KEPT < n; i++) {
-        const struct revision *r = &revisions[i];
-        if (r->revision != service.stable_revision && !is_used(apply, service_id, r->revision))
-            apply_delete(apply, TABLE_REVISION, r->id);
-    }
+    for (size_t i = 0; i + REVISIONS_KEPT < n; i++)
+        if (!revision_is_needed(apply, &revisions[i]))
+            apply_delete(apply, TABLE_REVISION, revisions[i].id);
     record_free_list(&revision_type, revisions, n);
-    record_release(&service_type, &service);
 }
 
 int revision_spec(struct apply *apply, const struct service *service, int64_t revision,

@@ -58,12 +58,14 @@ own() {
 test_case "a token for one stack works in it" own
 others() {
     local path out
-    for path in services tasks networks configs containers/json "events?since=1&until=$(($(date +%s) + 1))"; do
+    for path in services tasks networks volumes configs containers/json "events?since=1&until=$(($(date +%s) + 1))"; do
         out=$(api limited "$path") && [[ $out == *mine_* && $out != *theirs* ]] || { echo "$path: $out"; return 1; }
     done
     gets limited 404 GET "$c/logs?stdout=1" "$c/archive?path=/" $c/stats "services/theirs_box/logs?stdout=1" \
-        configs/theirs_site networks/theirs_default && gets limited 404 POST $c/exec services/theirs_box/update &&
-        gets limited 404 DELETE services/theirs_box && gets limited 403 POST build images/load volumes/prune &&
+        configs/theirs_site networks/theirs_default volumes/theirs_data && gets limited 404 POST $c/exec services/theirs_box/update &&
+        gets limited 404 DELETE services/theirs_box volumes/theirs_data &&
+        gets limited 403 POST build images/load {volumes,networks}/prune && gets limited 403 GET system/df &&
+        gets limited 403 DELETE networks/theirs_default &&
         says 'has no access to stack' as limited service create -d --no-resolve-image demo/busybox:1
 }
 test_case "and neither sees nor reaches the other" others

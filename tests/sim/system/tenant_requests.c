@@ -98,6 +98,10 @@ const struct tenant_request tenant_requests[] = {
     {"age.unwrap", GETS_NO_READ | MAY_TELL, "{'keys':[{'key':'<recipient>','value':'x'}]}"},
 
     /* Storage and backups. A request for a backup without names would back up the tenant. */
+    {"volume.list", GETS_ITS_OWN, "{'node':'<node>'}"},
+    {"volume.locate", GETS_ITS_OWN, "{}"},
+    {"volume.locate", GETS_NO_ROWS, "{'volume':'<volume>'}"},
+    {"volume.inspect", GETS_NO_READ, "{'node':'<node>','volume':'<volume>'}"},
     {"storage.check", GETS_ITS_OWN, NAMED("stack")},
     {"offsite.list", GETS_ITS_OWN, "{}"},
     {"offsite.progress", GETS_ITS_OWN, "{'node':'<node>'}"},
@@ -214,5 +218,7 @@ const struct tenant_request tenant_requests[] = {
     {"git.add", GETS_NO_CHANGE, SOURCE("<stack>")},
     {"content.remove", GETS_NO_CHANGE, "{'kind':'config','name':'<config>'}"},
     {"content.remove", GETS_NO_CHANGE, "{'kind':'secret','name':'<secret>'}"},
+    {"volume.remove", GETS_NO_CHANGE, "{'node':'<node>','volume':'<volume>'}"},
+    {"network.remove", GETS_NO_CHANGE, NAMED("network")},
     {0},
 };

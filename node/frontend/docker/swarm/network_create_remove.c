@@ -258,7 +258,8 @@ static void prune(struct docker_request *q)
 
 const struct docker_route docker_network_change_routes[] = {
     {"POST", "/networks/create", create, "network.create", 0},
-    {"POST", "/networks/prune", prune, "network.remove", 0},
-    {"DELETE", "/networks/{}", remove_one, "network.remove", 0},
+    /* These also touch standalone networks and their containers, so they are not for tenants. */
+    {"POST", "/networks/prune", prune, "network.create", 0},
+    {"DELETE", "/networks/{}", remove_one, "network.create", 0},
     {0},
 };

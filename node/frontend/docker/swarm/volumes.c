@@ -8,6 +8,7 @@
 #include "node/frontend/docker/swarm/in_use_check.h"
 #include "node/frontend/docker/swarm/networks.h"
 #include "node/frontend/docker/swarm/swarm_spec.h"
+#include "node/security/auth/volume_rights.h"
 #include "store/spec/docker_run.h"
 
 #define ANONYMOUS "com.docker.volume.anonymous"
@@ -18,17 +19,20 @@ static json_t *describe(struct docker_request *q, const struct volume *v)
     struct daemon *d = q->daemon;
     cleanup_free char *stack = swarm_stack_name(d, v->stack_id);
     char home[64] = "";
-    if (stack && !caller_sees(&q->caller, stack))
+    const struct owner owner = volume_rights_owner(d->store, v->name);
+    if (!volume_rights_sees(&q->caller, &owner))
         return NULL;
     if (v->home_node_id)
         daemon_node_name(d, v->home_node_id, home, sizeof(home));
+    /* They may have the password of a file server. */
+    const size_t options_n = caller_is_deployer(&q->caller) ? 0 : v->options_n;
     cleanup_free char *path = str_printf("%s/volumes/%s", d->data_dir, v->name);
     return json_pack("{ss ss ss so so so so s{ss}}", "Name", v->name, "Driver", "local", "Scope",
                      "local", "Mountpoint",
                      docker_text(*str_or_empty(v->folder) ? v->folder : path), "CreatedAt",
                      docker_time(docker_row_created_ms(d, v->labels, v->labels_n, v->stack_id)),
                      "Labels", docker_row_labels(v->labels, v->labels_n, stack), "Options",
-                     docker_pairs(v->options, v->options_n), "Status", "Node", home);
+                     docker_pairs(v->options, options_n), "Status", "Node", home);
 }
 
 static bool is_listed(const struct volume *rows, size_t n, const char *name)

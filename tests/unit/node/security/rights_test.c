@@ -214,7 +214,7 @@ static const struct {
     {"network.check", "nnnn"},
     {"network.create", "ynnn"},
     {"network.list", "yyyy"},
-    {"network.remove", "ynnn"},
+    {"network.remove", "yynn"},
     {"network.ports", "ynnn"},
     {"network.routes", "nnnn"},
     {"network.status", "ynyn"},
@@ -230,7 +230,10 @@ static const struct {
     {"storage.survey", "nnnn"},
     {"stack.usage", "yyyy"},
     {"task.stop", "nnnn"},
-    {"volume.locate", "nnnn"},
+    {"volume.list", "yynn"},
+    {"volume.inspect", "yynn"},
+    {"volume.remove", "yynn"},
+    {"volume.locate", "yynn"},
     {"volume.move", "nnnn"},
     {"volume.replace", "nnnn"},
     {"volume.operations", "ynyn"},
@@ -351,6 +354,8 @@ static int expected_change(enum who who, int kind)
                    kind == CHANGE_PUSHED_REMOVE;
     if (machines)
         return ERR_DENIED;
+    if ((kind == CHANGE_NETWORK_REMOVE || kind == CHANGE_VOLUME_REMOVE) && who == SHOP_DEPLOYER)
+        return ERR_NOTFOUND;
     if (by_hand)
         return who == ADMIN || who == DEPLOYER ? 0 : ERR_DENIED;
     if ((kind == CHANGE_TASK_MOVE || kind == CHANGE_JOB_START) &&
