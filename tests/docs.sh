@@ -1,9 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Every relative link in a Markdown file leads to a file that is there, and to a heading in it. So do the names of
-# pages in cli/topics.c and the unit. Every guide has commands that a test runs.
+# pages in cli/topics.c and the unit. Every guide has commands that a test runs, and every right of a tenant has a test.
 cd "$(dirname "$0")/.." || exit 2
 python3 tests/e2e/transcript.py --check docs/start/{quick-start,install}.md docs/guides/*.md docs/operate/{backups,nodes,security,troubleshooting,upgrade}.md || exit 1
+tests/tenant_rights.py || exit 1
 mapfile -t pages < <(git ls-files -co --exclude-standard '*.md' | while read -r f; do [ ! -e "$f" ] || echo "$f"; done)
 {
     # Each heading as "#PAGE#ANCHOR", with the anchor that GitHub gives it, and each link as "PAGE:LINE LINK".
