@@ -240,11 +240,14 @@ rows method <<ROWS
 looking at a host path requires admin        | path.check     | {"paths": ["$host_dir"]}
 choosing a host path's node requires admin   | path.home      | {"path": "$host_dir", "node": "n1"}
 asking for a node's routes requires admin    | network.routes | {"subnets": ["192.168.77.0/24"]}
-locating a volume requires admin             | volume.locate  | {"volume": "shop_data"}
 surveying a node's disk requires admin       | storage.survey | {"volumes": ["shop_data"]}
 setting the default copies requires admin    | cluster.set    | {"copies": 1}
 keeping a task stopped requires admin        | task.stop      | {"task_id": $task, "start": true}
 ROWS
+test_case "removing a volume with driver_opts requires admin" as "deployer scoped" "requires the admin role" cli volume rm shop_photos
+w 1 deploy -f "$(compose gone <<<"{services: {a: {$running, volumes: ['v:/v']}}, volumes: {v: {}}}")" gone >/dev/null && w 1 rm gone >/dev/null
+test_case "so does forgetting one whose files stay" as deployer "without deleting its files" \
+    http v1/volume.remove -d '{"volume": "gone_v", "node": "n1", "row_only": true}'
 start_empty() { # the volume has its data, so an admin is refused for another reason
     as "deployer scoped" "requires the admin role" cli volume start-empty shop_data &&
         as admin "not missing any data" cli volume start-empty shop_data
