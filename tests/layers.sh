@@ -52,7 +52,7 @@ node/network/acme          | certificates of sites: ordered, signed and renewed 
 node/frontend/ui           | the web UI (app/), its samples, login links and uploads    | node/cluster/call node/security/auth node/common
 node/monitor/notify        | notifications to chats and mailboxes                       | node/monitor/status node/security/trust node/cluster/member node/cluster/call node/common
 node/automation/git        | the polls, deploys and previews of git sources             | node/security/trust node/cluster/member node/common
-node/automation/update     | automatic image updates                                    | node/plan node/cluster/leader node/cluster/member node/cluster/call node/common
+node/automation/update     | automatic image updates                                    | node/plan node/cluster/leader node/cluster/member node/cluster/call node/security/auth node/common
 node/storage/swap          | this node's swap: its file, and what it reports            | node/monitor/status node/cluster/member node/common
 node/monitor/status        | what is wrong on this node and in the cluster              | node/network/mesh node/cluster/member node/security/auth
 node/backup/state          | backups, and clusters that start from one                  | node/cluster/join node/security/trust node/cluster/member node/common

@@ -44,7 +44,6 @@ test_case "a key rotation names its user" by "cluster .* cluster key 2 is now in
 trail() { w 1 events --audit --json | jq -r '"\(.kind) \(.object) \(.text) <\(.by)>"'; }
 audited() { trail | grep -Ex "$1"; }
 in_trail() { succeeds_within 10 audited "$1"; }
-lacks() { local all && all=$(trail) && [[ $all != *"$1"* ]]; }
 ann=$(w 1 token create -q ann)
 link=$("$WHERRY" -H "$PREFIX.1" --token "$ann" ui --ttl 1h -q)
 login=$(in_host 1 curl -fsS -m 60 -d '' -H "Authorization: Bearer ${link##*/}" 127.0.0.1:7480/page/login | jq -r .token)
@@ -59,8 +58,8 @@ docker_api 3 '/containers/shop-web-1/unpause' ''
 test_case "and an action through the Docker API" in_trail "task shop.web.1 resumed on n[123] <$root n3>"
 w 1 volume export --node n2 spare "$LAB_RUN/spare.tar" >/dev/null
 test_case "and an export from another node" in_trail "volume spare exported on n2 <$root n1>"
-test_case "but no argument or variable" lacks hunter2
-test_case "and no routine event" lacks 'assigned to'
+test_case "but no argument or variable" lacks hunter2 trail
+test_case "and no routine event" lacks 'assigned to' trail
 
 # Lines of logs by time.
 w 1 deploy -f "$(compose talk <<'YAML'
