@@ -435,7 +435,7 @@ await test("an added file gets the directory that the Compose file gives it", as
 await test("upkeep on a phone: remove a volume, pause a node, run a job, save a log", async () => {
   await lab("w 3 volume create spare");
   await page.setViewportSize({ width: 390, height: 844 });
-  await button("More").click();
+  await page.getByRole("link", { name: "Data", exact: true }).click();
   await page.getByRole("link", { name: "Volumes" }).click();
   await button("Remove spare").click();
   await page.getByLabel("to confirm").fill("spare");
@@ -523,13 +523,14 @@ await test("the overview shows the age of the backups, and each volume its last 
 });
 
 await test("roles: a viewer is offered no change, a deployer only its own stacks; a removed token is logged out", async () => {
-  const screens = () => page.locator(".side nav").textContent();
   await logIn("--role viewer");
-  assert.doesNotMatch(await screens(), /Deploy|Volumes/);
+  await go("backups");
+  await page.getByRole("heading", { name: "Backups", level: 1 }).waitFor();
+  assert.equal(await page.getByRole("link", { name: "Volumes" }).count(), 0);
   for (const path of ["stacks/shop.db", "nodes/n2"]) {
     await go(path);
     await see("shop.db.1");
-    assert.equal(await page.locator("main :is(button, .button)").count(), 0);
+    assert.equal(await page.locator(".screen :is(button, .button)").count(), 0);
   }
   await page.goto(`${url}shell#shop.db.1`);
   await see("requires the deployer role");
@@ -544,7 +545,9 @@ await test("roles: a viewer is offered no change, a deployer only its own stacks
   await button("Log in").click();
   await see("report");
   assert.deepEqual(await page.locator("h2").allTextContents(), ["shop"]);
-  assert.doesNotMatch(await screens(), /Images/);
+  await go("nodes");
+  await page.getByRole("link", { name: "Tasks" }).waitFor();
+  assert.equal(await page.getByRole("link", { name: "Images" }).count(), 0);
   await go("stacks/shop.db");
   await button("Scale shop.db").waitFor();
   await lab("w 1 token rm ours");

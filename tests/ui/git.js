@@ -127,7 +127,7 @@ await test("a viewer can only look, and a limited token sees only its own source
   for (const path of ["git", "git/blog"]) {
     await go(path);
     await see(URL);
-    assert.equal(await page.locator("main :is(button, .button)").filter({ hasNotText: "Copy" }).count(), 0);
+    assert.equal(await page.locator(".screen :is(button, .button)").filter({ hasNotText: "Copy" }).count(), 0);
   }
   await logIn("", await lab("w 1 token create -q --role deployer --stack shop"));
   await go("git/blog");

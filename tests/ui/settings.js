@@ -21,7 +21,7 @@ import {
 const inbox = `http://${process.env.PREFIX}.254`;
 const received = (condition) =>
   lab(`wait_for 60 'a message' jq -se 'any(.[]; try (${condition}) catch false)' "$LAB_RUN/inbox"`);
-const changes = () => page.locator("main :is(button, .button)").filter({ hasNotText: "Copy" }).allTextContents();
+const changes = () => page.locator(".screen :is(button, .button)").filter({ hasNotText: "Copy" }).allTextContents();
 
 await logIn();
 
@@ -216,7 +216,9 @@ await test("backups: back up, verify, change the schedule, restore a volume", as
 
 await test("a viewer is offered no change, and a limited token sees only its own secrets and backups", async () => {
   await logIn("--role viewer");
-  assert.doesNotMatch(await page.locator(".side nav").textContent(), /Notifications/);
+  await go("secrets");
+  await page.getByRole("heading", { name: "Secrets", level: 1 }).waitFor();
+  assert.equal(await page.getByRole("link", { name: "Notifications" }).count(), 0);
   await go("notifications");
   await see("does not have access");
   for (const [path, text] of [

@@ -52,7 +52,8 @@ bundle() {
     NODE_PATH=$PWD/node_modules esbuild "$@" --bundle --format=esm --minify --target=es2021 --jsx=automatic \
         --jsx-import-source=preact --legal-comments=none --log-level=warning --outdir=out
 }
-bundle "$here"/app/{shell.jsx,plot.js}
+bundle "$here/app/shell.jsx"
+bundle "$here"/app/libraries/*.js
 # main.js shares one chunk with the lazy screens. index.html names it, or it would cost the first view a round trip.
 bundle "$here/app/main.jsx" --splitting
 chunks=(out/chunk-*.js)

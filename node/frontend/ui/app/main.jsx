@@ -2,61 +2,15 @@
 // The page: login, navigation, and the screen that the address names ("#/SCREEN/NAME/TAB").
 import { render } from "preact";
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { cluster, may, update, useCall, useLoad } from "./cluster.js";
+import { cluster, may, update, useCall } from "./cluster.js";
 import { Brand, Login, leave, linkInAddress, startLogin } from "./login.jsx";
-import { Deploy } from "./screens/deploy.jsx";
-import { Events } from "./screens/events.jsx";
-import { Graphs } from "./screens/graphs.jsx";
-import { Logs } from "./screens/logs.jsx";
-import { Nodes } from "./screens/nodes.jsx";
-import { Overview } from "./screens/overview.jsx";
-import { Images, Volumes } from "./screens/resources.jsx";
-import { Stacks } from "./screens/stacks.jsx";
-import { Tasks } from "./screens/tasks.jsx";
-import { Ago, Empty, Head, Icon, Loaded, Outside, Problem, State } from "./widgets.jsx";
+import { findScreen, sectionsOffered } from "./sections.jsx";
+import { Ago, Empty, Head, Icon, Outside, Problem, State } from "./widgets.jsx";
 import "uplot/dist/uPlot.min.css";
 import "./base.css";
 import "./layout.css";
 import "./screens.css";
 import "./forms.css";
-
-const headed =
-  (View) =>
-  ({ title }) => (
-    <>
-      <Head title={title} />
-      <View />
-    </>
-  );
-
-// After an upgrade, the node no longer has the file that an open tab asks for.
-const loadLazy = () =>
-  import("./screens/lazy.js").catch(() => Promise.reject(new Error("Cannot load this page. Try reloading it.")));
-const lazy = (name) => (props) => (
-  <Loaded from={useLoad(async (known) => known ?? loadLazy(), "lazy")}>
-    {({ [name]: View }) => <View {...props} />}
-  </Loaded>
-);
-
-// Title, view, the API method that a token needs for it, and a former URL that bookmarks may still use.
-const SCREENS = [
-  ["Overview", Overview, "cluster.health"],
-  ["Stacks", Stacks, "service.list"],
-  ["Nodes", Nodes, "node.list", "members"],
-  ["Logs", headed(Logs), "logs.read"],
-  ["Tasks", headed(Tasks), "task.list"],
-  ["Events", headed(Events), "event.list"],
-  ["Graphs", headed(Graphs), "usage.list"],
-  ["Usage", lazy("Usage"), "stack.usage"],
-  ["Git", lazy("Git"), "git.list"],
-  ["Ingress", lazy("Ingress"), "ingress.list"],
-  ["Volumes", headed(Volumes), "volume.list"],
-  ["Images", headed(Images), "image.list"],
-  ["Secrets", lazy("Secrets"), "content.list"],
-  ["Backups", lazy("Backups"), "offsite.list"],
-  ["Notifications", lazy("Notifications"), "notify.list"],
-  ["Deploy", Deploy, "compose.start"],
-].map(([title, View, verb, alias = null]) => ({ id: title.toLowerCase(), title, View, verb, alias }));
 
 const Top = ({ health }) => (
   <a class="top" href="#/">
@@ -65,35 +19,52 @@ const Top = ({ health }) => (
   </a>
 );
 
-function Sidebar({ current, health }) {
-  const [open, setOpen] = useState(false);
+function Who() {
   const { session, status } = cluster;
   return (
-    <header class={open ? "side open" : "side"}>
+    <div class="who">
+      <small>
+        {session.name || "Token"}, {session.role}
+        {session.stacks.length > 0 && ` for ${session.stacks.join(", ")}`}
+      </small>
+      <small>
+        {session.node} · {status.version} · <a href="page/licenses.txt">Licenses</a>
+      </small>
+      <button onClick={leave}>Log out</button>
+    </div>
+  );
+}
+
+function Sidebar({ current, health }) {
+  return (
+    <header class="side">
       <Top health={health} />
       <nav aria-label="Main">
-        {SCREENS.filter((s) => may(s.verb)).map(({ id, title }) => (
-          <a key={id} href={`#/${id}`} aria-current={id === current && "page"} onClick={() => setOpen(false)}>
-            <Icon name={id} />
+        {sectionsOffered().map(({ title, screens }) => (
+          <a key={title} href={`#/${screens[0].id}`} aria-current={title === current && "page"}>
+            <Icon name={title.toLowerCase()} />
             {title}
           </a>
         ))}
-        <button aria-expanded={open} onClick={() => setOpen(!open)}>
-          <Icon name="menu" />
-          {open ? "Less" : "More"}
-        </button>
       </nav>
-      <div class="who">
-        <small>
-          {session.name || "Token"}, {session.role}
-          {session.stacks.length > 0 && ` for ${session.stacks.join(", ")}`}
-        </small>
-        <small>
-          {session.node} · {status.version} · <a href="page/licenses.txt">Licenses</a>
-        </small>
-        <button onClick={leave}>Log out</button>
-      </div>
+      <Who />
     </header>
+  );
+}
+
+/** The other screens of the section that `screen` is in. */
+function SectionTabs({ screen }) {
+  const screens = sectionsOffered().find((s) => s.title === screen?.section)?.screens ?? [];
+  return (
+    screens.length > 1 && (
+      <nav class="tabs" aria-label={screen.section}>
+        {screens.map(({ id, title }) => (
+          <a key={id} href={`#/${id}`} aria-current={id === screen.id && "page"}>
+            {title}
+          </a>
+        ))}
+      </nav>
+    )
   );
 }
 
@@ -138,7 +109,7 @@ function Screen({ screen, ...props }) {
 
 function Frame() {
   const [, id, name, tab] = location.hash.split("/");
-  const screen = SCREENS.find((s) => s.id === (id || "overview") || s.alias === id);
+  const screen = findScreen(id || "overview");
   const health = useCall("cluster.health");
   const level = health.data?.health;
   const main = useRef(null);
@@ -151,16 +122,18 @@ function Frame() {
   }, [id, name]);
   return (
     <div class="frame">
-      <Sidebar current={screen?.id} health={level} />
+      <Sidebar current={screen?.section} health={level} />
       <main ref={main} tabindex="-1">
         <Top health={level} />
         <Connection />
         <div class={cluster.lost ? "screen stale" : "screen"}>
+          {!name && <SectionTabs screen={screen} />}
           <Screen key={`${id}/${name}`} {...{ screen, name, tab, health }} />
         </div>
         <div class="toast" role="status">
           {cluster.toast && <p>{cluster.toast}</p>}
         </div>
+        <Who />
         {cluster.dialog}
       </main>
     </div>

@@ -11,22 +11,11 @@ const ICONS = {
   busy: "M20 12a8 8 0 1 1-3-6.2M18 2v5h-5",
   idle: "M6 12h12",
   overview: "M3 12h4l3-7 4 14 3-7h4",
-  stacks: "M12 3l9 5-9 5-9-5zM3 12l9 5 9-5M3 16l9 5 9-5",
-  tasks: "M4 4h6v6H4zM14 4h6v6h-6zM4 14h6v6H4zM14 14h6v6h-6z",
+  apps: "M12 3l9 5-9 5-9-5zM3 12l9 5 9-5M3 16l9 5 9-5",
   nodes: "M3 4h18v6H3zM3 14h18v6H3zM7 7h1M7 17h1",
-  logs: "M4 5h16M4 10h10M4 15h16M4 20h7",
-  events: "M12 3a9 9 0 1 0 .01 0M12 7v5l3 3",
-  graphs: "M4 4v16h16M8 15l4-6 3 3 5-6",
-  usage: "M5 20v-7M12 20V4M19 20V9",
-  ingress: "M3 12h12M11 8l4 4-4 4M14 4h6v16h-6",
-  volumes: "M4 6c0-4 16-4 16 0s-16 4-16 0v12c0 4 16 4 16 0V6M4 12c0 4 16 4 16 0",
-  images: "M12 3l8 4v10l-8 4-8-4V7zM4 7l8 4 8-4M12 11v10",
-  git: "M6 8a2.5 2.5 0 1 1 .01 0v8a2.5 2.5 0 1 1-.01 0M18 10a2.5 2.5 0 1 1 .01 0c0 4-12 1-12 6",
-  secrets: "M5 11h14v10H5zM8 11V7a4 4 0 0 1 8 0v4M12 15v2",
-  backups: "M3 4h18v5H3zM5 9v11h14V9M10 13h4",
-  notifications: "M4 17h16l-2-3v-4a6 6 0 0 0-12 0v4zM10 21h4",
-  deploy: "M12 16V4M7 9l5-5 5 5M4 16v4h16v-4",
-  menu: "M4 6h16M4 12h16M4 18h16",
+  activity: "M4 4v16h16M8 15l4-6 3 3 5-6",
+  data: "M4 6c0-4 16-4 16 0s-16 4-16 0v12c0 4 16 4 16 0V6M4 12c0 4 16 4 16 0",
+  settings: "M4 7h9M17 7h3M4 17h3M11 17h9M15 5v4M9 15v4",
 };
 
 export const Icon = ({ name }) => (
@@ -249,10 +238,10 @@ export function Table({ columns, rows, id = (row) => row.name, empty, kind }) {
   );
 }
 
-/** `tabs` is `{Title: content}`; the first is at `base`, the others below it. */
-export function Tabs({ base, chosen, tabs }) {
+/** `tabs` is `{Title: content}`; the first is at `base`, the others below it. `aliases` are further addresses. */
+export function Tabs({ base, chosen, tabs, aliases = {} }) {
   const titles = Object.keys(tabs).filter((title) => tabs[title]);
-  const shown = titles.find((title) => title.toLowerCase() === chosen) ?? titles[0];
+  const shown = titles.find((title) => title.toLowerCase() === (aliases[chosen] ?? chosen)) ?? titles[0];
   return (
     <>
       <nav class="tabs" aria-label="Tabs">

@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { call } from "../api.js";
 import { askNodes, cluster, useLoad } from "../cluster.js";
 import { bytes, clock, cores, sum } from "../format.js";
+import { useLibrary } from "../lazy.jsx";
 import { Bar, Card, Choice, Empty, Loaded, Missing, Name, Problem, Table } from "../widgets.jsx";
 
 const STEPS = 360; // as node/frontend/ui/samples.h
@@ -147,7 +148,7 @@ async function readOn(nodes, request, before) {
 export function Graphs({ name, node }) {
   const [period, setPeriod] = useState("hour");
   const nodes = cluster.nodes.filter((n) => !node || n.name === node);
-  const library = useLoad(() => import(new URL("plot.js", import.meta.url)), "uplot");
+  const library = useLibrary("plot");
   const usage = useLoad((before) => readOn(nodes, { name, day: period === "day" }, before), period, 5000);
   const limits = useLoad(
     async () => name?.includes(".") && (await call("service.inspect", { name }, { whole: true })).spec.limits,

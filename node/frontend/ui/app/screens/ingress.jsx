@@ -214,7 +214,7 @@ function Requests() {
 
 export const Ingress = ({ name }) => (
   <>
-    <Head title="Ingress" />
+    <Head title="Domains" />
     <Tabs base="#/ingress" chosen={name} tabs={{ Routes: <Routes />, Requests: <Requests /> }} />
   </>
 );

@@ -6,7 +6,8 @@ import { Card, Head, Icon, Loaded, Name, NodeLink, State, Table, Words } from ".
 import { BackupTargets } from "./backup_ages.jsx";
 import { Newer } from "./newer.jsx";
 import { NodeTable } from "./nodes.jsx";
-import { DeployLink, FirstStack, Ready, stacksOf } from "./stacks.jsx";
+import { Ready } from "./service_table.jsx";
+import { FirstStack, NewAppLink, stacksOf } from "./stacks.jsx";
 
 function Finding({ kind, about, text, advice }) {
   const isService = cluster.services.some((s) => s.name === about);
@@ -80,7 +81,7 @@ export function Overview({ health }) {
   return (
     <>
       <Head title="Overview">
-        <DeployLink />
+        <NewAppLink />
       </Head>
       <Loaded from={health}>{(data) => <Verdict {...data} />}</Loaded>
       {!stacks.length && <FirstStack />}
@@ -97,7 +98,7 @@ export function Overview({ health }) {
           </a>
         ))}
       </div>
-      {stacks.length > 12 && <a href="#/stacks">All {stacks.length} stacks</a>}
+      {stacks.length > 12 && <a href="#/stacks">All {stacks.length} apps</a>}
       <BackupTargets backups={health.data?.backups} />
       <Card title="Nodes">
         <NodeTable />

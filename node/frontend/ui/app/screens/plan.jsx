@@ -6,7 +6,7 @@ import { goToLine } from "../editor.jsx";
 import { count } from "../format.js";
 import { specDiff } from "../spec.js";
 import { Changes, Name, State, Steps, Table } from "../widgets.jsx";
-import { Ready } from "./stacks.jsx";
+import { Ready } from "./service_table.jsx";
 
 const OF_TASKS = ["place", "replace", "move", "stop", "wait"];
 const CHANGES = ["create", "update", "scale", "remove", "convert", "resize"];

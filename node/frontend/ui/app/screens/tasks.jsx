@@ -120,7 +120,7 @@ export function OneTask({ name, tab, service }) {
         state={task && taskState(task)}
         above={
           <>
-            <a href="#/stacks">Stacks</a>
+            <a href="#/stacks">Apps</a>
             {[service.stack, service.name].map((n) => (
               <a href={`#/stacks/${n}`}>{n}</a>
             ))}

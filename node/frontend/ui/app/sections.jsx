@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+// The entries of the sidebar, and the screens in each.
+import { may } from "./cluster.js";
+import { lazy } from "./lazy.jsx";
+import { Deploy } from "./screens/deploy.jsx";
+import { Events } from "./screens/events.jsx";
+import { Graphs } from "./screens/graphs.jsx";
+import { Logs } from "./screens/logs.jsx";
+import { Nodes } from "./screens/nodes.jsx";
+import { Overview } from "./screens/overview.jsx";
+import { Images, Volumes } from "./screens/resources.jsx";
+import { Stacks } from "./screens/stacks.jsx";
+import { Tasks } from "./screens/tasks.jsx";
+import { Head } from "./widgets.jsx";
+
+const headed =
+  (View) =>
+  ({ title }) => (
+    <>
+      <Head title={title} />
+      <View />
+    </>
+  );
+
+// A screen is its title, its view, and the API method that a token needs for it. Its address is "#/" and its `id`, by
+// default the title in lower case. `alias` is a second address, and only links lead to an `unlisted` screen.
+const SECTIONS = {
+  Overview: [["Overview", Overview, "cluster.health"]],
+  Apps: [
+    ["Apps", Stacks, "service.list", { id: "stacks", alias: "apps" }],
+    ["Domains", lazy("Ingress"), "ingress.list", { id: "ingress" }],
+    ["Git", lazy("Git"), "git.list"],
+    ["Deploy", Deploy, "compose.start", { unlisted: true }],
+  ],
+  Nodes: [
+    ["Nodes", Nodes, "node.list", { alias: "members" }],
+    ["Tasks", headed(Tasks), "task.list"],
+    ["Images", headed(Images), "image.list"],
+  ],
+  Activity: [
+    ["Graphs", headed(Graphs), "usage.list"],
+    ["Logs", headed(Logs), "logs.read"],
+    ["Events", headed(Events), "event.list"],
+    ["Usage", lazy("Usage"), "stack.usage"],
+  ],
+  Data: [
+    ["Backups", lazy("Backups"), "offsite.list"],
+    ["Volumes", headed(Volumes), "volume.list"],
+  ],
+  Settings: [
+    ["Secrets", lazy("Secrets"), "content.list"],
+    ["Notifications", lazy("Notifications"), "notify.list"],
+  ],
+};
+
+const SCREENS = Object.entries(SECTIONS).flatMap(([section, screens]) =>
+  screens.map(([title, View, verb, more]) => ({ id: title.toLowerCase(), section, title, View, verb, ...more })),
+);
+
+export const findScreen = (id) => SCREENS.find((s) => s.id === id || s.alias === id);
+
+/** The sections as `{title, screens}`, with only what the token may see. */
+export const sectionsOffered = () =>
+  Object.keys(SECTIONS)
+    .map((title) => ({ title, screens: SCREENS.filter((s) => s.section === title && !s.unlisted && may(s.verb)) }))
+    .filter((section) => section.screens.length > 0);
