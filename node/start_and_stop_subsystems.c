@@ -32,6 +32,7 @@
 #include "node/image/local/imagecare.h"
 #include "node/image/registry/pushed_image_copies.h"
 #include "node/monitor/notify/notify.h"
+#include "node/monitor/usage/usage_recorder.h"
 #include "node/network/acme/site_certificates.h"
 #include "node/network/dns/dns.h"
 #include "node/network/ingress/floating_ip.h"
@@ -241,6 +242,7 @@ static const struct part {
     {STAGE_NODE, NO_WITNESS, .start = copies_start},
     {STAGE_NODE, NO_WITNESS, .start = disk_watch_start},
     {STAGE_NODE, NO_WITNESS, .start = start_restores, .on_change = restores_on_change},
+    {STAGE_NODE, ALL_NODES, .start = usage_recorder_start},
     {STAGE_NODE, ALL_NODES, .start = start_mesh},
     {STAGE_NODE, NO_WITNESS, .start = prober_start},
     {STAGE_NODE, ALL_NODES, .start = backups_start},

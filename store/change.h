@@ -168,6 +168,8 @@ struct change_cluster_set {
     bool require_post FIELD(.since = 11);
     bool set_safe_deploys FIELD(.since = 12);
     bool safe_deploys FIELD(.since = 12);
+    bool set_usage_history FIELD(.since = 12);
+    bool usage_history FIELD(.since = 12);
 } RECORD(change_cluster_set);
 
 /* A machine joins. Refused (ERR_EXISTS) when a member has its name or key, (ERR_DENIED) when no

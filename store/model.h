@@ -109,8 +109,9 @@ struct cluster {
     bool require_post FIELD(.since = 11);           /* the HTTP API refuses changes by GET */
     struct outside_use *outside FIELD(.since = 12); /* the parts of @pool that networks avoid */
     size_t outside_n;
-    bool safe_deploys FIELD(.since = 12);    /* see node/plan/safe_defaults.h */
-    struct route_spec ui FIELD(.since = 12); /* see store/network/ui_site.h; no host: none */
+    bool safe_deploys FIELD(.since = 12);     /* see node/plan/safe_defaults.h */
+    bool no_usage_history FIELD(.since = 12); /* see node/monitor/usage/usage_recorder.h */
+    struct route_spec ui FIELD(.since = 12);  /* see store/network/ui_site.h; no host: none */
     /* How often it was recovered from a lost quorum. */
     int64_t epoch;
     int64_t created_ms;

@@ -96,6 +96,11 @@ bench-page: deps-test
 	$(MAKE) all
 	tests/bench/ui.sh
 
+.PHONY: bench-usage
+bench-usage: deps-test
+	$(MAKE) all
+	tests/bench/usage.sh
+
 bench-wear: deps
 	$(MAKE) all $(O)/tests/bench/load
 	tests/bench/wear.sh

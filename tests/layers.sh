@@ -45,11 +45,12 @@ node/api                   | the API methods, one file for each noun            
 node/image/registry        | pushed images: replicated, listed and found                | node/image/local node/cluster/member node/cluster/call node/cluster/peers node/common
 node/backup/restore        | operations on data: restores and moves                     | node/storage/transfer node/backup/offsite node/backup/state node/task node/image/local node/security/trust node/cluster/member node/cluster/call node/common
 node/backup/offsite        | off-site backups: due, claimed, captured and saved         | node/backup/state node/task node/image/local node/security/trust node/cluster/member node/cluster/call node/common
+node/monitor/usage         | the history of what nodes, services and sites have used    | node/network/ingress node/task node/common
 node/automation/autoscale  | the load of autoscaled services, and their counts          | node/network/ingress node/cluster/member node/cluster/peers node/common
 node/network/probe         | tries the paths that users' connections take               | node/network/ingress node/network/acme node/monitor/status node/task node/common
 node/network/ingress       | sites: routes, and the HAProxy that serves them            | node/network/mesh node/network/acme node/monitor/status node/task node/security/trust node/security/auth node/common
 node/network/acme          | certificates of sites: ordered, signed and renewed         | node/monitor/status node/network/dns node/security/trust node/cluster/member node/cluster/peers node/security/auth node/common
-node/frontend/ui           | the web UI (app/), its samples, login links and uploads    | node/cluster/call node/security/auth node/common
+node/frontend/ui           | the web UI (app/), its login links and uploads             | node/cluster/call node/security/auth node/common
 node/monitor/notify        | notifications to chats and mailboxes                       | node/monitor/status node/security/trust node/cluster/member node/cluster/call node/common
 node/automation/git        | the polls, deploys and previews of git sources             | node/security/trust node/cluster/member node/common
 node/automation/update     | automatic image updates                                    | node/plan node/cluster/leader node/cluster/member node/cluster/call node/security/auth node/common

@@ -87,9 +87,12 @@ static int parse(const char *word, struct cluster_set_request *request, struct e
     if (is_setting(word, len, "safe_deploys"))
         return parse_switch("safe_deploys", equals + 1, &request->set_safe_deploys,
                             &request->safe_deploys, err);
+    if (is_setting(word, len, "usage_history"))
+        return parse_switch("usage_history", equals + 1, &request->set_usage_history,
+                            &request->usage_history, err);
     return err_set(err, ERR_INVALID,
                    "unknown setting '%.*s': expected spread, rebalance, copies, docker, "
-                   "log_history, require_post, safe_deploys or sleep_reservation",
+                   "log_history, require_post, safe_deploys, sleep_reservation or usage_history",
                    (int)len, word);
 }
 
@@ -156,6 +159,10 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
                request.safe_deploys
                    ? "start first where that is safe, and a failed deploy is rolled back"
                    : "stop first and pause when they fail, unless their file says otherwise");
+    if (request.set_usage_history)
+        printf(request.usage_history
+                   ? "Nodes record their usage.\n"
+                   : "Nodes no longer record their usage. What they have stays.\n");
     if (request.set_require_post)
         printf("The HTTP API %s changes by GET.\n", request.require_post ? "refuses" : "accepts");
     if (request.copies)
@@ -205,7 +212,10 @@ const struct command command_cluster_set = {
                "                    that is safe, and roll a failed deploy back (default off)\n"
                "  sleep_reservation=PERCENT\n"
                "                    how much of their CPU and memory reservations services with\n"
-               "                    sleep count at when they are placed (default 20%)\n\n"
+               "                    sleep count at when they are placed (default 20%)\n"
+               "  usage_history=on|off\n"
+               "                    keep 30 days of what nodes, services and sites have used,\n"
+               "                    on each node's disk (default on)\n\n"
                "To configure automatic backups, see 'wherry cluster backup schedule'.",
     .examples = "  wherry cluster set spread=zone\n"
                 "  wherry cluster set rebalance=off\n"

@@ -54,6 +54,7 @@ static const struct {
     {"token.remove", RETRY_CHANGE},
     {"quota.list", RETRY_READ},
     {"stack.usage", RETRY_READ},
+    {"usage.history", RETRY_READ},
     {"quota.set", RETRY_CHANGE},
     {"quota.remove", RETRY_CHANGE},
     {"cluster.session", RETRY_READ},

@@ -120,7 +120,7 @@ static int read_text(const char *key, const struct yaml *node, char **ret, struc
     if (str_equal(key, "kind"))
         return read_choice(key, node, notifier_kind_names, ret, err);
     if (str_equal(key, "rebalance") || str_equal(key, "require_post") ||
-        str_equal(key, "safe_deploys")) {
+        str_equal(key, "safe_deploys") || str_equal(key, "usage_history")) {
         int rv = read_switch(key, node, &on, err);
         *ret = str_copy(on ? "on" : "off");
         return rv;

@@ -70,6 +70,7 @@ struct settings_spec {
     char *log_history;       /* space on each node for the logs of earlier tasks: "2g", "off" */
     char *require_post;      /* "on", "off": the HTTP API refuses changes through GET */
     char *safe_deploys;      /* "on", "off": deploys start first and roll back by default */
+    char *usage_history;     /* "on", "off": nodes record what is used */
     struct backup_policy backup;
 } RECORD(settings_spec);
 

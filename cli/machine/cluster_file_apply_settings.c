@@ -112,6 +112,9 @@ static int set_cluster(struct applying *p, struct err *err)
     r.set_safe_deploys =
         setting(p, "safe_deploys", now.safe_deploys ? "on" : "off", s->safe_deploys);
     r.safe_deploys = str_equal(s->safe_deploys, "on");
+    r.set_usage_history =
+        setting(p, "usage_history", now.no_usage_history ? "off" : "on", s->usage_history);
+    r.usage_history = str_equal(s->usage_history, "on");
     if (setting(p, "docker", now.docker ? now.docker : "admin", s->docker))
         r.docker = str_equal(s->docker, "viewer") ? DOCKER_ROLE_VIEWER : DOCKER_ROLE_ADMIN;
     if (setting(p, "copies", now.copies == 2 ? "2" : "1", s->copies))
@@ -125,7 +128,7 @@ static int set_cluster(struct applying *p, struct err *err)
         return err->code;
     bool due = r.encryption != ENCRYPTION_UNSET || r.sleep_reservation != 0 || r.copies != 0 ||
                r.log_history_bytes != 0 || r.set_spread || r.set_rebalance || r.set_require_post ||
-               r.set_safe_deploys || r.docker != DOCKER_ROLE_DEFAULT;
+               r.set_safe_deploys || r.set_usage_history || r.docker != DOCKER_ROLE_DEFAULT;
     due |= setting(p, "backup.schedule", now.backup.schedule, s->backup.schedule);
     due |= setting(p, "backup.zone", now.backup.zone, s->backup.zone);
     due |= setting(p, "backup.keep", kept, keep);

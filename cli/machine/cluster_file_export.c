@@ -74,6 +74,8 @@ static int export_settings(struct cli *cli, struct settings_spec *s, struct err 
         s->log_history = log_history_text(info.log_history_bytes);
     if (info.safe_deploys)
         s->safe_deploys = str_copy("on");
+    if (info.no_usage_history)
+        s->usage_history = str_copy("off");
     if (!info.require_post)
         s->require_post = str_copy("off");
     record_copy(&backup_policy_type, &info.backup, &s->backup);

@@ -4,6 +4,7 @@
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/service/usage_history.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 #include "cluster/api/api_stack_usage.h"
@@ -72,7 +73,9 @@ static int run_usage(struct cli *cli, const void *options, int words_n, char **w
 {
     cleanup_of(stack_usage_reply) struct stack_usage_reply reply = {0};
     struct name_request request = {.name = words_n > 0 ? words[0] : NULL};
-    (void)options;
+    const struct usage_history_options *o = options;
+    if (o->since || o->until || o->node)
+        return usage_history_print(cli, o, request.name, err);
     if (cli_call(cli, "stack.usage", &request, &reply, err) < 0)
         return err->code;
     if (cli->json)
@@ -85,13 +88,27 @@ static int run_usage(struct cli *cli, const void *options, int words_n, char **w
 
 const struct command command_usage = {
     .name = "usage",
-    .usage = "[--json] [--stale] [STACK]",
-    .summary = "show the CPU, memory, disk and traffic of each stack",
+    .usage = "[--since TIME] [--until TIME] [--node NODE] [--json] [--stale] [NAME]",
+    .summary = "show the CPU, memory, disk and traffic of each stack, now or in the past",
     .details = "Show what each stack uses on all nodes together, and its quota after a slash.\n"
                "CPU is measured while the command runs. Traffic is that of the current tasks,\n"
-               "each since it was created. Nodes that do not answer are named in a warning.",
+               "each since it was created. Nodes that do not answer are named in a warning.\n\n"
+               "With --since, --until or --node, show the history of the last 30 days instead:\n"
+               "the use of nodes and services, the requests to sites, and the deploys,\n"
+               "failovers, backups and kills for lack of memory. NAME may then be a service.",
     .examples = "  wherry cluster usage\n"
-                "  wherry cluster usage --json shop\n",
+                "  wherry cluster usage --json shop\n"
+                "  wherry cluster usage --since 12h --until 6h shop\n",
+    .options =
+        (const struct arg_option[]){
+            ARG_OPTION(struct usage_history_options, ARG_TEXT, since, 0, "since", "TIME",
+                       "where the history begins (default: an hour before its end)"),
+            ARG_OPTION(struct usage_history_options, ARG_TEXT, until, 0, "until", "TIME",
+                       "where it ends (default: now)"),
+            ARG_OPTION(struct usage_history_options, ARG_TEXT, node, 0, "node", "NODE",
+                       "only what this node has recorded"),
+            ARG_END},
+    .options_size = sizeof(struct usage_history_options),
     .words_max = 1,
     .json = true,
     .stale = true,

@@ -43,6 +43,7 @@
 #include "cluster/api/api_standalone.h"
 #include "cluster/api/api_storage.h"
 #include "cluster/api/api_ui.h"
+#include "cluster/api/api_usage.h"
 #include "cluster/api/api_user.h"
 #include "cluster/api/methods.h"
 #include "store/model.h"
@@ -132,6 +133,7 @@ struct cluster_info {
     int64_t log_history_bytes; /* for the logs of earlier tasks on each node; -1: none are kept */
     bool require_post;         /* the HTTP API refuses changes by GET */
     bool safe_deploys;         /* as in struct cluster */
+    bool no_usage_history;     /* likewise */
 } RECORD(cluster_info);
 
 struct leave_request {
@@ -156,6 +158,8 @@ struct cluster_set_request {
     bool require_post;
     bool set_safe_deploys;
     bool safe_deploys;
+    bool set_usage_history;
+    bool usage_history;
 } RECORD(cluster_set_request);
 
 struct wait_request {

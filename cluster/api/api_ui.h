@@ -6,7 +6,6 @@
  *
  *     page.link         link_request -> link_reply
  *     page.rights       empty -> rights_reply
- *     usage.list        usage_request -> usage_reply
  *     compose.inspect   name_request -> pasted_source
  *     compose.start     pasted_request -> job_reply
  *     compose.progress  pasted_progress_request -> pasted_progress
@@ -38,42 +37,6 @@ struct rights_reply {
     char **verbs; /* the API methods that the caller may call */
     size_t verbs_n;
 } RECORD(rights_reply);
-
-/* --- graphs ----------------------------------------------------------------------------------- */
-
-struct usage_request {
-    char *node; /* "": the called node */
-    /* A stack or service, whose tasks on @node are added up. "" selects the whole machine. */
-    char *name;
-    bool day;         /* the last day instead of the last hour */
-    int64_t since_ms; /* return no points before this time; -1: return no points at all */
-} RECORD(usage_request);
-
-/* Averages over one interval of usage_reply.step_ms. */
-struct usage_point {
-    int64_t at_ms;
-    int64_t cpu_micro; /* millionths of a core */
-    int64_t memory_bytes;
-    int64_t rx_bytes; /* bytes per second that tasks received; @tx_bytes is what they sent */
-    int64_t tx_bytes;
-    int64_t disk_bytes; /* for a machine: the space used on the disk of its data directory */
-} RECORD(usage_point);
-
-struct usage_service {
-    char *name;
-    struct usage_point now;
-} RECORD(usage_service);
-
-struct usage_reply {
-    int64_t step_ms;
-    struct usage_point *points; /* the oldest first; a step without a sample is left out */
-    size_t points_n;
-    struct usage_point now; /* the machine's current usage; at_ms is 0 before the first sample */
-    int64_t disk_total_bytes;
-    /* The services that match the request's name. Only a reply with points has them. */
-    struct usage_service *services;
-    size_t services_n;
-} RECORD(usage_reply);
 
 /* --- Compose files that are sent as text ------------------------------------------------------ */
 

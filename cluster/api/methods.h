@@ -132,6 +132,8 @@ enum verb_flags {
     X("page.login", login_request, login_reply, api_page_login, VERB_SEE)                          \
     X("page.logout", empty, empty, api_page_logout, VERB_SEE)                                      \
     X("page.rights", empty, rights_reply, api_page_rights, VERB_SEE)                               \
+    X("usage.history", usage_history_request, usage_history_reply, api_usage_history,              \
+      VERB_MEMBERS | VERB_SEE)                                                                     \
     X("usage.list", usage_request, usage_reply, api_usage_list, VERB_MEMBERS | VERB_SEE)           \
     X("compose.inspect", name_request, pasted_source, api_compose_inspect,                         \
       VERB_READ | VERB_DEPLOY)                                                                     \

@@ -100,8 +100,9 @@ struct daemon {
     struct notify *notify;     /* NULL of a witness */
     struct gitops *gitops;     /* NULL of a witness */
     struct outdated *outdated; /* NULL until somebody asks */
-    struct web *web;           /* the HTTP API; NULL: there is none */
-    struct docker *docker;     /* Docker's API */
+    struct usage_recorder *usage;
+    struct web *web;       /* the HTTP API; NULL: there is none */
+    struct docker *docker; /* Docker's API */
 
     /* Only once we are a member. */
     int64_t id;

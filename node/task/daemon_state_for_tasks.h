@@ -39,6 +39,8 @@ struct task_parts {
      * disk quota. */
     struct disk_watch *disks;
     const struct gate *disk_gate;
+    /* node/monitor/usage sets this, to hear when the kernel kills a process of a task. */
+    void (*on_memory_kill)(struct daemon *d, const struct task *task);
     struct volume_hold *holds; /* a list of the backups and restores that keep tasks stopped */
     struct restore_waits *restore_waits; /* which tasks wait for a restore (restore_gate.h) */
     bool has_read_restores;              /* @restore_waits is up to date */

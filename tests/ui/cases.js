@@ -95,7 +95,7 @@ await test("each screen shows the cluster, and passes axe-core", async () => {
   }
   await go("stacks/shop.db/graphs");
   await page
-    .getByRole("img", { name: /^Memory, latest values: n2 [\d.]+ [KM]iB$/ })
+    .getByRole("img", { name: /^Memory, highest values: shop.db [\d.]+ [KM]iB at / })
     .locator("canvas")
     .waitFor();
 });

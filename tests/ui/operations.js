@@ -178,7 +178,7 @@ await test("graphs change their colors with the theme", async () => {
   await page.emulateMedia({ colorScheme: "light" });
   await go("nodes/n1/graphs");
   await page.locator("canvas").first().waitFor();
-  await page.route("**/usage.list*", () => {}); // new data would redraw them too
+  await page.route("**/usage.history*", () => {}); // new data would redraw them too
   for (const [colorScheme, label] of [
     ["dark", [0x9a, 0xab, 0xba]],
     ["light", [0x55, 0x64, 0x72]],

@@ -33,6 +33,7 @@ void api_cluster_inspect(struct api_call *c, const void *request)
         .log_history_bytes = cluster.log_history_bytes ?: LOG_HISTORY_DEFAULT_BYTES,
         .require_post = cluster.require_post,
         .safe_deploys = cluster.safe_deploys,
+        .no_usage_history = cluster.no_usage_history,
         .vxlan_id = cluster.vxlan_id,
         .created_ms = cluster.created_ms};
     api_reply(c, &info);
@@ -58,6 +59,8 @@ void api_cluster_set(struct api_call *c, const void *request)
                                         .require_post = r->set_require_post && r->require_post,
                                         .set_safe_deploys = r->set_safe_deploys,
                                         .safe_deploys = r->set_safe_deploys && r->safe_deploys,
+                                        .set_usage_history = r->set_usage_history,
+                                        .usage_history = r->set_usage_history && r->usage_history,
                                         .backup = r->backup};
     struct err err;
     if (r->docker != DOCKER_ROLE_DEFAULT && docker_access_check_level(c->daemon->store, &err) < 0)

@@ -14,7 +14,6 @@
 #include "node/frontend/ui/compose_upload.h"
 #include "node/frontend/ui/daemon_state_for_ui.h"
 #include "node/frontend/ui/login_links.h"
-#include "node/frontend/ui/usage_sampler.h"
 #include "store/level.h"
 #include "store/network/ui_site.h"
 
@@ -115,16 +114,6 @@ void api_page_rights(struct api_call *c, const void *request)
         if ((c->local || !(verbs[i].flags & VERB_LOCAL)) &&
             rights_check_verb(&c->caller, &verbs[i], &err) == 0)
             reply.verbs[reply.verbs_n++] = str_copy(verbs[i].name);
-    api_reply(c, &reply);
-}
-
-void api_usage_list(struct api_call *c, const void *request)
-{
-    const struct usage_request *r = request;
-    cleanup_of(usage_reply) struct usage_reply reply = {0};
-    if (call_elsewhere(c, r->node, r, 0))
-        return;
-    usage_sampler_ask(c->daemon, &c->caller, r, &reply);
     api_reply(c, &reply);
 }
 

@@ -10,7 +10,6 @@
 
 struct page_parts {
     struct login_links *links;     /* single-use login tickets (login_links.h) */
-    struct sampler *sampler;       /* resource use for the graphs (usage_sampler.h) */
     struct compose_upload *pasted; /* linked list of jobs for uploaded Compose files */
     const char *listen;            /* the HTTP server's address, while it listens */
     bool tls;                      /* that server uses TLS */

@@ -8,6 +8,7 @@
 #include "node/network/ingress/haproxy_error_response.h"
 #include "node/network/ingress/haproxy_forward_auth.h"
 #include "node/network/ingress/haproxy_retry_relay.h"
+#include "node/network/ingress/traffic_log.h"
 #include "runtime/common/stale_code.h"
 
 enum {
@@ -87,8 +88,7 @@ static struct haproxy_backend backend_for(const struct route *route)
     haproxy_put_backend(route, 0, true, NULL, 0, &text);
     haproxy_mark(text.data, text.len, backend.rules);
     if (route)
-        backend.address = str_printf("%s%s%s", route->spec->host, str_or_empty(route->spec->path),
-                                     route->spec->exact ? "$" : "");
+        backend.address = traffic_address(route->spec);
     return backend;
 }
 

@@ -761,12 +761,20 @@ void agent_look(struct agent *a)
     a->owner->look(a);
 }
 
+static void tell_of_memory_kill(struct agent *a)
+{
+    struct daemon *d = a->view.daemon;
+    if (d->task->on_memory_kill && *str_or_empty(a->view.task.stack))
+        d->task->on_memory_kill(d, &a->view.task);
+}
+
 /* The container lives on without some of its processes: whoever looks at the task is to know. */
 static void note_oom_kills(struct agent *a, int64_t kills)
 {
     if (kills <= a->oom_kills || a->view.phase != AGENT_RUN)
         return;
     a->oom_kills = kills;
+    tell_of_memory_kill(a);
     a->view.note_reason = REASON_OUT_OF_MEMORY;
     char limit[80];
     quota_name_memory_limit(&a->view, limit, sizeof(limit));
@@ -793,6 +801,8 @@ static void on_ended(struct agent *a, const struct container_state *state)
     if (!state || state->status != CONTAINER_EXITED)
         a->view.has_netns = false;
     health_end(&a->health);
+    if (state && state->oom_killed && state->oom_kills != a->oom_kills)
+        tell_of_memory_kill(a);
     if (!a->view.ending) {
         on_run_ended(a, end);
         return;

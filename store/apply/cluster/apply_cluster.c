@@ -198,6 +198,12 @@ int apply_cluster_set(struct apply *apply, const struct change_cluster_set *chan
         apply_event(apply, "cluster", cluster.uuid, "safe deploys are %s",
                     change->safe_deploys ? "on" : "off");
     }
+    if (change->set_usage_history && cluster.no_usage_history == change->usage_history) {
+        cluster.no_usage_history = !change->usage_history;
+        apply_put(apply, TABLE_CLUSTER, &cluster);
+        apply_event(apply, "cluster", cluster.uuid, "the usage history is %s",
+                    change->usage_history ? "on" : "off");
+    }
     const bool viewer = change->docker == DOCKER_ROLE_VIEWER;
     if (change->docker != DOCKER_ROLE_DEFAULT && cluster.docker_viewer != viewer) {
         cluster.docker_viewer = viewer;

@@ -249,6 +249,7 @@ static int put_cluster(struct apply *apply, struct cluster *old, const struct re
     cluster.log_history_bytes = old->log_history_bytes;
     cluster.require_post = old->require_post;
     cluster.safe_deploys = old->safe_deploys;
+    cluster.no_usage_history = old->no_usage_history;
     cluster.saved_labels = steal(&old->saved_labels);
     cluster.saved_labels_n = old->saved_labels_n;
     old->saved_labels_n = 0;

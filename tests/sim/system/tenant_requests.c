@@ -43,6 +43,8 @@ const struct tenant_request tenant_requests[] = {
     {"page.rights", GETS_ITS_OWN, "{}"},
     LIST("event.list"),
     {"event.list", GETS_ITS_OWN, NAMED("node")},
+    {"usage.history", GETS_ITS_OWN, "{}"},
+    {"usage.history", GETS_NO_READ, NAMED("stack")},
     {"usage.list", GETS_ITS_OWN, "{'node':'<node>'}"},
     {"usage.list", GETS_NO_ROWS, "{'node':'<node>','name':'<stack>'}"},
     {"stack.usage", GETS_ITS_OWN, "{}"},

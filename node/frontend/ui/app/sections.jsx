@@ -4,7 +4,6 @@ import { may } from "./cluster.js";
 import { lazy } from "./lazy.jsx";
 import { Deploy } from "./screens/deploy.jsx";
 import { Events } from "./screens/events.jsx";
-import { Graphs } from "./screens/graphs.jsx";
 import { Logs } from "./screens/logs.jsx";
 import { Nodes } from "./screens/nodes.jsx";
 import { Overview } from "./screens/overview.jsx";
@@ -38,7 +37,7 @@ const SECTIONS = {
     ["Images", headed(Images), "image.list"],
   ],
   Activity: [
-    ["Graphs", headed(Graphs), "usage.list"],
+    ["Graphs", headed(lazy("Graphs")), "usage.history"],
     ["Logs", headed(Logs), "logs.read"],
     ["Events", headed(Events), "event.list"],
     ["Usage", lazy("Usage"), "stack.usage"],

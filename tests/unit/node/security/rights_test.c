@@ -165,6 +165,7 @@ static const struct {
     {"page.publish", "nnnn"},
     {"page.connect", "ynyn"},
     {"page.rights", "yyyy"},
+    {"usage.history", "yyyy"},
     {"usage.list", "yyyy"},
     {"compose.inspect", "yynn"},
     {"compose.start", "yynn"},

@@ -3,18 +3,20 @@
 import { isJob, ServiceActions } from "../actions.jsx";
 import { may } from "../cluster.js";
 import { count, tone } from "../format.js";
+import { lazy } from "../lazy.jsx";
 import { Ago, Card, Commit, Facts, Head, Tabs } from "../widgets.jsx";
 import { Deploys } from "./deploys.jsx";
 import { Egress } from "./egress.jsx";
 import { Events } from "./events.jsx";
 import { GitOrigin, useGitSource } from "./git_origin.jsx";
-import { Graphs } from "./graphs.jsx";
 import { Logs } from "./logs.jsx";
 import { Newer } from "./newer.jsx";
 import { Quotas } from "./quotas.jsx";
 import { Autoscaling, History, Runs, Settings, Why } from "./service.jsx";
 import { addresses, Ready, ServiceTable } from "./service_table.jsx";
 import { Tasks } from "./tasks.jsx";
+
+const Graphs = lazy("Graphs");
 
 export function App({ name, tab, routes, stack: { services, state } }) {
   const one = services.find((s) => s.name === name);

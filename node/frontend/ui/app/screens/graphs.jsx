@@ -1,114 +1,66 @@
 // SPDX-License-Identifier: Apache-2.0
-// Use over time, a line for each node. uPlot is loaded with the first graph.
-import { useEffect, useRef, useState } from "preact/hooks";
+// The usage history of the cluster, a node, an app or a service, and the logs of a selected time.
+import { useState } from "preact/hooks";
 import { call } from "../api.js";
-import { askNodes, cluster, useLoad } from "../cluster.js";
-import { bytes, clock, cores, sum } from "../format.js";
+import { may, useLoad } from "../cluster.js";
+import { bytes, cores, count, moment } from "../format.js";
 import { useLibrary } from "../lazy.jsx";
-import { Bar, Card, Choice, Empty, Loaded, Missing, Name, Problem, Table } from "../widgets.jsx";
+import { Bar, Card, Choice, Empty, Loaded, Name, Problem, Table, Words } from "../widgets.jsx";
+import { Chart } from "./chart.jsx";
+import { Logs } from "./logs.jsx";
 
-const STEPS = 360; // as node/frontend/ui/samples.h
-const rate = (n) => `${bytes(n)}/s`;
-const CHARTS = [
-  { title: "CPU (100% is one core)", field: "cpu_micro", format: cores, least: 10000 },
-  { title: "Memory", field: "memory_bytes", format: bytes },
-  { title: "Task network in", field: "rx_bytes", format: rate },
-  { title: "Task network out", field: "tx_bytes", format: rate },
-  { title: "Disk", field: "disk_bytes", format: bytes, nodesOnly: true },
+const MINUTE = 60000;
+const PERIODS = [
+  [60, "Last hour"],
+  [360, "Last 6 hours"],
+  [1440, "Last 24 hours"],
+  [10080, "Last 7 days"],
+  [43200, "Last 30 days"],
 ];
-const BINARY = Array.from({ length: 50 }, (_, i) => 2 ** i);
-const css = (name) => () => getComputedStyle(document.body).getPropertyValue(name);
+const number = (n) => (+n.toFixed(n < 10 ? 1 : 0)).toLocaleString("en");
+const rate = (n) => `${bytes(n)}/s`;
+const duration = (us) => (us < 1e6 ? `${number(us / 1000)} ms` : `${number(us / 1e6)} s`);
+const field = (name) => (point) => point[name];
+const CPU = { value: field("cpu_micro"), format: cores, least: 10000, note: "100% is one core" };
+const MEMORY = { value: field("memory_bytes"), format: bytes };
+const COUNT = { format: number, least: 1, absent: 0 };
 
-/** uPlot's columns: the times, then each node's values, with null where it has no sample. */
-function columns(sampled, field) {
-  const step = sampled[0].step_ms;
-  const last = Math.max(...sampled.map((n) => n.points.at(-1).at_ms));
-  const first = Math.min(...sampled.map((n) => n.points[0].at_ms));
-  const length = Math.max(30, Math.min(STEPS, (last - first) / step + 1));
-  const times = Array.from({ length }, (_, i) => last - (length - 1 - i) * step);
+/** A chart that is `optional` is left out while all its values are 0. */
+function chartsOf({ step_ms }, name) {
+  const perMinute = (key) => (point) => (point[key] * MINUTE) / step_ms;
   return [
-    times,
-    ...sampled.map((n) => {
-      const values = new Map(n.points.map((p) => [p.at_ms, p[field]]));
-      return times.map((t) => values.get(t) ?? null);
-    }),
-  ];
+    { kind: "site", title: "Latency", value: field("latency_us"), format: duration, least: 10000 },
+    { kind: "site", title: "Requests a minute", value: perMinute("requests"), ...COUNT },
+    { kind: "site", title: "Errors a minute", value: perMinute("errors"), ...COUNT, optional: true },
+    { kind: "service", title: "CPU", ...CPU },
+    { kind: "service", title: "Memory", ...MEMORY },
+    { kind: "service", title: "Restarts", value: field("restarts"), ...COUNT, optional: true },
+    name && { kind: "service", title: "Network in", value: field("rx_bytes"), format: rate, isBinary: true },
+    name && { kind: "service", title: "Network out", value: field("tx_bytes"), format: rate, isBinary: true },
+    { kind: "node", title: "CPU of nodes", ...CPU },
+    { kind: "node", title: "Load of nodes", value: field("load_milli"), format: (n) => number(n / 1000), least: 1000 },
+    { kind: "node", title: "Memory of nodes", ...MEMORY },
+    { kind: "node", title: "Disk of nodes", value: field("disk_bytes"), format: bytes },
+  ].filter(Boolean);
 }
 
-function plotOptions({ sampled, format, least = 1024 }) {
-  const axis = { stroke: css("--dim"), grid: { stroke: css("--line"), width: 1 }, ticks: { show: false } };
-  // Without the pointer over it, the legend shows the newest values.
-  const legend = (words) => (plot, value, series, index) => {
-    const shown = index === null ? plot.data[series].slice(-2).findLast((v) => v !== null) : value;
-    return shown == null ? "–" : words(shown);
-  };
-  return {
-    ms: 1,
-    cursor: { drag: { x: false }, y: false },
-    scales: { y: { range: (_plot, _min, max) => [0, Math.max(least, max * 1.15)] } },
-    axes: [
-      {
-        ...axis,
-        size: 30,
-        space: 70,
-        incrs: [1, 2, 5, 10, 20, 30, 60, 120, 240, 480, 720].map((m) => m * 60000),
-        values: (_, ticks) => ticks.map((t) => clock(t).slice(0, -3)),
-      },
-      { ...axis, size: 72, ...(format !== cores && { incrs: BINARY }), values: (_, ticks) => ticks.map(format) },
-    ],
-    series: [
-      { value: legend(clock) },
-      ...sampled.map(({ node }) => {
-        const i = cluster.nodes.findIndex((n) => n.name === node);
-        const stroke = css(`--c${[4, 3, 2, 5, 6, 1][i % 6]}`);
-        return {
-          label: node,
-          stroke,
-          width: 2,
-          dash: i > 5 ? [6, 4] : [],
-          points: { size: 3, fill: stroke },
-          value: legend(format),
-        };
-      }),
-    ],
-  };
+function Charts({ history, name, limits, ...props }) {
+  const limit = { CPU: limits?.cpu_milli * 1000, Memory: limits?.memory_bytes };
+  return chartsOf(history, name).map(({ kind, optional, ...chart }) => {
+    const all = history.lines.filter((line) => line.kind === kind && line.points.length > 0);
+    const lines = optional ? all.filter((line) => line.points.some(chart.value)) : all;
+    const note = limit[chart.title] > 0 ? `limit ${chart.format(limit[chart.title])} per task` : chart.note;
+    const names = all.map((line) => line.name);
+    return lines.length > 0 && <Chart key={chart.title} {...chart} {...props} {...{ history, lines, names, note }} />;
+  });
 }
 
-function Chart({ Plot, limit, ...chart }) {
-  const { title, field, format, sampled } = chart;
-  const box = useRef(null),
-    plot = useRef(null);
-  const [isDark, setDark] = useState();
-  useEffect(() => {
-    const element = box.current;
-    const size = () => ({ width: element.clientWidth, height: 190 });
-    const made = (plot.current = new Plot({ ...plotOptions(chart), ...size() }, columns(sampled, field), element));
-    const observer = new ResizeObserver(() => requestAnimationFrame(() => element.isConnected && made.setSize(size())));
-    observer.observe(element);
-    // A canvas keeps its colors until it is drawn again.
-    const scheme = matchMedia("(prefers-color-scheme: dark)");
-    scheme.onchange = () => setDark(scheme.matches);
-    return () => {
-      scheme.onchange = null;
-      observer.disconnect();
-      made.destroy();
-    };
-  }, [sampled.map((n) => n.node).join(), isDark]);
-  useEffect(() => plot.current.setData(columns(sampled, field)), [sampled]);
-  const newest = sampled.map((n) => `${n.node} ${format(n.points.at(-1)[field])}`).join(", ");
-  return (
-    <Card title={title} beside={limit > 0 && <small>limit {format(limit)} per task</small>}>
-      <div class="chart" ref={box} role="img" aria-label={`${title}, latest values: ${newest}`} />
-    </Card>
-  );
-}
-
-function Top({ answers, title, field, format }) {
-  const all = answers.flatMap((a) => a.services ?? []);
-  const rows = [...new Set(all.map((s) => s.name))]
-    .map((name) => ({ name, value: sum(all, (s) => (s.name === name ? s.now[field] : 0)) }))
-    .sort((a, b) => b.value - a.value)
-    .slice(0, 10);
+function Top({ history, title, value, format }) {
+  const rows = history.lines
+    .filter((line) => line.kind === "service")
+    .map(({ name, points }) => ({ name, peak: Math.max(0, ...points.map(value)) }))
+    .sort((a, b) => b.peak - a.peak)
+    .slice(0, 5);
   return (
     rows.length > 1 && (
       <Card title={title}>
@@ -117,11 +69,11 @@ function Top({ answers, title, field, format }) {
           columns={[
             ["Service", (r) => <Name of={`${r.name}/graphs`}>{r.name}</Name>],
             [
-              "Current",
+              "Highest",
               (r) => (
                 <div class="gauge">
-                  {format(r.value)}
-                  <Bar part={r.value} whole={rows[0].value} />
+                  {format(r.peak)}
+                  <Bar part={r.peak} whole={rows[0].peak} />
                 </div>
               ),
             ],
@@ -132,64 +84,119 @@ function Top({ answers, title, field, format }) {
   );
 }
 
-/** Only new points are fetched. A node that does not answer keeps those it had. */
-async function readOn(nodes, request, before) {
-  const old = (node) => before?.find((a) => a.node === node) ?? { points: [] };
-  const answers = await askNodes(nodes, (node) =>
-    call("usage.list", { ...request, node, since_ms: old(node).points.at(-1)?.at_ms }),
+const Marks = ({ marks, select }) =>
+  marks.length > 0 && (
+    <Card title="What happened" beside={<small>the dashed lines</small>}>
+      <Table
+        kind="stacked"
+        rows={[...marks].reverse()}
+        id={(mark) => `${mark.at_ms} ${mark.kind} ${mark.name}`}
+        columns={[
+          [
+            "Event",
+            (mark) => (
+              <>
+                <span class={`graph-mark ${mark.kind}`} /> <Name of={mark.name} /> {mark.text}
+              </>
+            ),
+          ],
+          ["Time", (mark) => moment(mark.at_ms)],
+          [
+            "",
+            (mark) => (
+              <button
+                aria-label={`Show the time around ${mark.name} ${mark.text}`}
+                onClick={() => select({ since: mark.at_ms - 5 * MINUTE, until: mark.at_ms + 5 * MINUTE })}
+              >
+                Show
+              </button>
+            ),
+            "actions",
+          ],
+        ]}
+      />
+    </Card>
   );
-  return answers.map(({ points = [], ...answer }) => ({
-    step_ms: old(answer.node).step_ms,
-    ...answer,
-    points: [...old(answer.node).points.filter((p) => p.at_ms !== points[0]?.at_ms), ...points].slice(-STEPS),
-  }));
+
+/** The value of a datetime-local input. */
+const localText = (ms) => new Date(ms - new Date(ms).getTimezoneOffset() * MINUTE).toISOString().slice(0, 16);
+
+/** The fields select a time where dragging cannot: on a phone, and by keyboard. */
+function TimeRange({ minutes, setMinutes, selected, select }) {
+  const range = selected ?? { since: Date.now() - minutes * MINUTE, until: Date.now() };
+  const input = (label, key) => (
+    <label class="check">
+      {label}
+      <input
+        type="datetime-local"
+        value={localText(range[key])}
+        onChange={(e) => e.target.value && select({ ...range, [key]: +new Date(e.target.value) })}
+      />
+    </label>
+  );
+  function choose(value) {
+    select(value ? null : range);
+    if (value) setMinutes(+value);
+  }
+  return (
+    <div class="tools">
+      <Choice label="Time range" value={selected ? "" : minutes} set={choose} options={[...PERIODS, ["", "Selected time"]]} />
+      {selected && input("From", "since")}
+      {selected && input("To", "until")}
+      {!selected && <small>Drag over a graph to zoom in and see the logs of that time.</small>}
+    </div>
+  );
 }
 
 export function Graphs({ name, node }) {
-  const [period, setPeriod] = useState("hour");
-  const nodes = cluster.nodes.filter((n) => !node || n.name === node);
+  const [minutes, setMinutes] = useState(60);
+  const [selected, select] = useState(null);
   const library = useLibrary("plot");
-  const usage = useLoad((before) => readOn(nodes, { name, day: period === "day" }, before), period, 5000);
+  const history = useLoad(
+    () => {
+      const since_ms = selected?.since ?? Date.now() - minutes * MINUTE;
+      return call("usage.history", { name, node, since_ms, until_ms: selected?.until });
+    },
+    JSON.stringify([minutes, selected]),
+    minutes > 60 || selected?.until < Date.now() ? MINUTE : 5000,
+  );
   const limits = useLoad(
     async () => name?.includes(".") && (await call("service.inspect", { name }, { whole: true })).spec.limits,
     "limits",
   ).data;
-  const limit = { cpu_micro: limits?.cpu_milli * 1000, memory_bytes: limits?.memory_bytes };
-  const sampled = usage.data?.filter((a) => a.points.length) ?? [];
   return (
     <>
-      <div class="tools">
-        <Choice
-          label="Time range"
-          value={period}
-          set={setPeriod}
-          options={[
-            ["hour", "Last hour"],
-            ["day", "Last 24 hours"],
-          ]}
-        />
-        <small>Recording starts when you first open the web UI, and resets when a node's daemon restarts.</small>
-      </div>
+      <TimeRange {...{ minutes, setMinutes, selected, select }} />
       <Problem error={library.error} />
-      <Loaded from={usage}>
-        {(answers) => (
+      <Loaded from={history}>
+        {(data) => (
           <>
-            <Missing answers={answers} what="metrics" />
-            {!sampled.length && <Empty>No data yet. Running tasks are sampled every 10 seconds.</Empty>}
+            {data.warnings.map((text) => (
+              <p class="notice warn" key={text}>
+                <Words text={text[0].toUpperCase() + text.slice(1)} />
+              </p>
+            ))}
+            {!data.lines.length && <Empty>Nothing was recorded in this time.</Empty>}
             <div class="halves">
-              {sampled.length > 0 &&
-                library.data &&
-                CHARTS.filter((c) => !(c.nodesOnly && name)).map((c) => (
-                  <Chart key={c.field} {...c} Plot={library.data.default} sampled={sampled} limit={limit[c.field]} />
-                ))}
+              {library.data && <Charts history={data} Plot={library.data.default} {...{ name, limits, select }} />}
             </div>
+            {data.lines_omitted > 0 && (
+              <small>{count(data.lines_omitted, "less busy line")} left out. Each app's page has its own.</small>
+            )}
             <div class="halves">
-              <Top {...CHARTS[0]} title="Top services by CPU" answers={answers} />
-              <Top {...CHARTS[1]} title="Top services by memory" answers={answers} />
+              <Top {...CPU} title="Top services by CPU" history={data} />
+              <Top {...MEMORY} title="Top services by memory" history={data} />
             </div>
+            <Marks marks={data.marks} select={select} />
           </>
         )}
       </Loaded>
+      {selected && may("logs.read") && (
+        <>
+          <h2>Logs of the selected time</h2>
+          <Logs key={JSON.stringify(selected)} {...{ name, node }} {...selected} />
+        </>
+      )}
     </>
   );
 }

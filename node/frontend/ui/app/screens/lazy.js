@@ -2,6 +2,7 @@
 // Screens that are downloaded when one of them is first opened, to keep the first view small.
 export { Backups } from "./backups.jsx";
 export { Git } from "./git.jsx";
+export { Graphs } from "./graphs.jsx";
 export { Ingress } from "./ingress.jsx";
 export { Notifications } from "./notifications.jsx";
 export { Secrets } from "./secrets.jsx";

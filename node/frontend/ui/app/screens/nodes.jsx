@@ -5,10 +5,12 @@ import { Action, Foresight } from "../actions.jsx";
 import { call } from "../api.js";
 import { askNodes, cluster, may, useLoad } from "../cluster.js";
 import { bytes, count } from "../format.js";
+import { lazy } from "../lazy.jsx";
 import { Ago, Bar, Card, Empty, Facts, Head, NodeLink, State, Table, Tabs } from "../widgets.jsx";
 import { Events } from "./events.jsx";
-import { Graphs } from "./graphs.jsx";
 import { Tasks } from "./tasks.jsx";
+
+const Graphs = lazy("Graphs");
 
 const stateOf = (node) => (node.status === "up" && node.availability !== "active" ? node.availability : node.status);
 const roleOf = (node) => (node.leader ? "leader" : node.role);
