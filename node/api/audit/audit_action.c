@@ -46,6 +46,7 @@ const struct audit_rule audit_rules[] = {
     {"image.prune", .text = "images pruned", .unless = "dry_run"},
     {"image.check", .text = "image repair started", .only = "repair"},
     {"build.start", "stack", "order.stack", .text = "build started for", .detail = "order.image"},
+    {"stack.cancel", "stack", "stack", .text = "builds and deploy canceled"},
     {"build.read", .text = "build canceled", .detail = "id", .only = "cancel"},
 
     {"lock.key", .text = "unlock key read"},

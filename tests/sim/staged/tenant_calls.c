@@ -104,6 +104,72 @@ STAGED_RUN(tenant_calls_do_not_see_what_a_removed_stack_has_left)
     expect_no_violation(create_tenant_token("tenant"));
 }
 
+static void deploy_troubled_stacks(void)
+{
+    compose("blog",
+            "{services: {crash: {image: web, environment: {SERVICE: crash, DOES: fail}},"
+            "  nowhere: {image: web, deploy: {placement: {constraints: [node.labels.a == b]}}},"
+            "  path: {image: web, volumes: ['/srv/blog:/data']},"
+            "  pair: {image: db, environment: {SERVICE: pair}, volumes: ['pair:/named'],"
+            "    deploy: {placement: {constraints: [node.hostname != n2]}}},"
+            "  far: {image: db, environment: {SERVICE: shop.db}, volumes: ['far:/named'],"
+            "    deploy: {placement: {constraints: [node.hostname == n3]}}}},"
+            " volumes: {far: {}, pair: {x-wherry: {copies: 2}}}}");
+    succeeds(N1, "deploy -d -f blog/compose.yaml");
+    succeeds(N1, "quota set hoard disk=1m");
+    compose("hoard", "{services: {web: {image: web, environment: {SERVICE: hoard, DOES: hoard}}}}");
+    succeeds(N1, "deploy -d -f hoard/compose.yaml");
+    succeeds(N3,
+             "docker POST /images/create?fromImage=tool:1 - POST /containers/create?name=blog-box "
+             "{\"Image\":\"tool:1\",\"Cmd\":[\"x\"],\"Env\":[\"SERVICE=orphan\",\"constraint:node=="
+             "n3\"]} -");
+    within(60, serving("shop.db") == 1 && serving("pair") == 1);
+    pass_time(10000);
+    succeeds(N1, "backup now blog");
+    git_push("wiki", NULL, "services: {web: {no image}}\n");
+    wherry(N1, "git sync wiki");
+    wherry(N1, "git set wiki --branch gone");
+    succeeds(N1, "quota set blog tasks=1");
+}
+
+/* Findings are made only of what is wrong. */
+STAGED_RUN(tenant_calls_do_not_see_the_problems_of_other_stacks)
+{
+    static const char *const problems[] = {"tasks_failing",   "unschedulable", "volume_unavailable",
+                                           "disk_quota",      "over_quota",    "git_deploy_failed",
+                                           "git_poll_failed", "restoring"};
+    form_shared_cluster();
+    start_and_join(N3, N1);
+    deploy_troubled_stacks();
+    const char *token = create_tenant_token("tenant");
+    machine_cut_power(N3);
+    succeeds(N1, "volume restore -d blog_far --at latest");
+    pass_time(180000);
+    const char *status = wherry(N1, "status --json")->output;
+    for (size_t i = 0; i < ARRAY_SIZE(problems); i++)
+        expect(lines(status, "\"%s\"", problems[i]));
+    expect_no_violation(token);
+
+    /* The container of n3 now has no node. */
+    succeeds(N1, "node rm --yes --force n3");
+    pass_time(30000);
+    succeeds(N1, "tenant-calls %s 1 routes", token);
+}
+
+STAGED_RUN(tenant_halts_no_task_of_others_on_a_full_disk)
+{
+    form_cluster_of(1);
+    compose("shop", "services: {web: {image: web, environment: {SERVICE: shop}}}");
+    succeeds(N1, "deploy -f shop/compose.yaml");
+    const char *token = create_tenant_token("tenant");
+    world->machines[N1].disk_full = true;
+    within(120, wherry(N1, "node label n1 at=%lld", (long long)world->now_ms)->status != 0);
+    succeeds(N1, "tenant-calls %s 1", token);
+    expect(running("shop") == 1);
+    succeeds(N1, "stop shop");
+    expect(running("shop") == 0);
+}
+
 STAGED_RUN(tenant_calls_notice_a_token_that_has_more_rights)
 {
     form_shared_cluster();

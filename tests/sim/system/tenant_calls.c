@@ -212,7 +212,12 @@ static void call_as_tenant(const char *token, bool with_twins, struct verdict *v
     for (const struct tenant_request *r = tenant_requests; r->method && world->now_ms < end_ms;
          r++) {
         cleanup_attempt struct attempt a = attempt_call(tenant, r->method, r->json);
-        judge(&a, r->gets & ~(unsigned)MAY_TELL, verdict);
+        /* Only where the cluster rests is the object sure to exist. */
+        if (with_twins && (r->gets & IS_DENIED) && a.err.code != ERR_DENIED) {
+            printf("%s does not deny %s: %s\n", r->method, a.json, a.err.msg);
+            verdict->status = verdict->status ?: EXIT_TENANT_READS;
+        }
+        judge(&a, r->gets & ~(unsigned)(MAY_TELL | IS_DENIED), verdict);
         if (with_twins)
             compare_with_twin(tenant, r, &a, verdict);
     }

@@ -95,7 +95,8 @@ const struct tenant_request tenant_requests[] = {
     {"age.create", GETS_NO_CHANGE, "{}"},
     {"age.create", GETS_NO_CHANGE, "{'stack':'<stack>'}"},
     /* Nobody can guess a recipient, so whoever sends one knows that it exists. */
-    {"age.unwrap", GETS_NO_READ | MAY_TELL, "{'keys':[{'key':'<recipient>','value':'x'}]}"},
+    {"age.unwrap", GETS_NO_READ | MAY_TELL | IS_DENIED,
+     "{'keys':[{'key':'<recipient>','value':'x'}]}"},
 
     /* Storage and backups. A request for a backup without names would back up the tenant. */
     {"volume.list", GETS_ITS_OWN, "{'node':'<node>'}"},

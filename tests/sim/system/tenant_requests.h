@@ -11,6 +11,8 @@ enum tenant_gets {
     GETS_ITS_OWN,
     /* Added to one of those: the answer may differ from that for an object that does not exist. */
     MAY_TELL = 4,
+    /* Added likewise: the request would fail for an admin too, so only ERR_DENIED is a refusal. */
+    IS_DENIED = 8,
 };
 
 struct tenant_request {
