@@ -51,7 +51,7 @@ STAGED_RUN(tenant_operates_its_own_stack)
     within(30, serving("shop") == 2);
     tenant(0, "rm shop");
     within(30, running("shop") == 0);
-    expect(lines(tenant(DENIED, "deploy -p bank -f shop/compose.yaml"), "it is limited to shop"));
+    expect(lines(tenant(DENIED, "deploy -f shop/compose.yaml bank"), "it is limited to shop"));
 }
 
 STAGED_RUN(tenant_uses_no_secret_or_volume_of_others)
