@@ -83,6 +83,7 @@ struct err;
     X(LAST_NODE, "last_node")                                                                      \
     X(IN_USE, "in_use")                                                                            \
     X(SUBNET_OVERLAP, "subnet_overlap")                                                            \
+    X(RIGHTS_CHANGED, "rights_changed")                                                            \
     X(INVALID_TOKEN, "invalid_token")                                                              \
     X(QUOTA_EXCEEDED, "quota_exceeded")                                                            \
     /* Other errors */                                                                             \

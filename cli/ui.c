@@ -191,6 +191,12 @@ struct publish_options {
     bool cluster_ca, no_forward_auth;
 };
 
+static void print_warnings(const struct publish_reply *reply)
+{
+    for (size_t i = 0; i < reply->warnings_n; i++)
+        cli_warn("%s", reply->warnings[i]);
+}
+
 static int run_publish(struct cli *cli, const void *options, int words_n, char **words,
                        struct err *err)
 {
@@ -223,6 +229,7 @@ static int run_publish(struct cli *cli, const void *options, int words_n, char *
         printf("Everyone must first sign in at %s.\n", reply.forward_auth);
     printf("To let a person in, run 'wherry user invite --role ROLE %sNAME'.\n",
            reply.forward_auth ? "--identity ID " : "");
+    print_warnings(&reply);
     return 0;
 }
 
@@ -233,8 +240,8 @@ static const struct command ui_publish = {
     .summary = "serve the web UI and git's webhooks under a host name",
     .details = "Serve the web UI, the HTTP API and the webhooks of git sources at https://HOST,\n"
                "through the ingress of every node. It gets a certificate as any other site does.\n"
-               "Run the command again to change the name. Single sign-on then stays as it is,\n"
-               "unless you give --forward-auth or --no-forward-auth.",
+               "Run the command again to change the name, which logs all users out. Single\n"
+               "sign-on stays as it is, unless you give --forward-auth or --no-forward-auth.",
     .examples =
         "  wherry ui publish wherry.example.com\n"
         "  wherry ui publish --forward-auth sso.proxy --provider oauth2-proxy ui.example.com\n",
@@ -264,15 +271,19 @@ static int run_unpublish(struct cli *cli, const void *options, int words_n, char
 {
     cleanup_of(publish_reply) struct publish_reply reply = {0};
     (void)options, (void)words_n, (void)words;
-    return cli_call(cli, "page.publish", &(struct publish_request){0}, &reply, err);
+    if (cli_call(cli, "page.publish", &(struct publish_request){0}, &reply, err) < 0)
+        return err->code;
+    print_warnings(&reply);
+    return 0;
 }
 
 static const struct command ui_unpublish = {
     .name = "unpublish",
     .usage = "",
     .summary = "stop serving the web UI under a host name",
-    .details = "Stop serving the web UI and webhooks through the ingress, and forget the settings\n"
-               "of single sign-on. Users and their logins stay.",
+    .details = "Stop serving the web UI and webhooks through the ingress. Users and their logins\n"
+               "stay, and only an admin can deploy a site under that name. If single sign-on was\n"
+               "on, publishing again requires --forward-auth or --no-forward-auth.",
     .examples = "  wherry ui unpublish\n",
     .run = run_unpublish,
 };

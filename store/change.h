@@ -131,6 +131,7 @@
     X(USER_LOGIN, 198, user_login)                                                                 \
     X(USER_LOGOUT, 199, user_logout)                                                               \
     X(UI_SET, 200, ui_set)                                                                         \
+    X(USER_SET, 201, user_set)                                                                     \
     X(AUDIT_REPORT, 210, audit_report)                                                             \
     X(NODE_HOLD, 186, node_hold)                                                                   \
     X(DNS_SET, 58, dns_set)                                                                        \
@@ -279,7 +280,14 @@ struct change_user_logout {
     int64_t login_id;
 } RECORD(change_user_logout);
 
-/* Publish the web UI as @site, or without a host stop that. */
+/* Give the user @user.id the role, stacks, domains and identity of @user. Fails with ERR_CONFLICT
+ * if it has changed since @user.modified_index. */
+struct change_user_set {
+    struct token user;
+} RECORD(change_user_set);
+
+/* Publish the web UI as @site, or without a host stop that. Users are logged out if that strands
+ * their logins (store/network/ui_site.h). */
 struct change_ui_set {
     struct route_spec site;
 } RECORD(change_ui_set);

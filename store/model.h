@@ -109,8 +109,10 @@ struct cluster {
     bool require_post FIELD(.since = 11);           /* the HTTP API refuses changes by GET */
     struct outside_use *outside FIELD(.since = 12); /* the parts of @pool that networks avoid */
     size_t outside_n;
-    bool safe_deploys FIELD(.since = 12);    /* see node/plan/safe_defaults.h */
-    struct route_spec ui FIELD(.since = 12); /* see store/network/ui_site.h; no host: none */
+    bool safe_deploys FIELD(.since = 12);      /* see node/plan/safe_defaults.h */
+    struct route_spec ui FIELD(.since = 12);   /* see store/network/ui_site.h; no host: none */
+    char **former_ui_hosts FIELD(.since = 12); /* the names that it had before, oldest first */
+    size_t former_ui_hosts_n;
     /* How often it was recovered from a lost quorum. */
     int64_t epoch;
     int64_t created_ms;
@@ -645,6 +647,12 @@ struct token {
     int64_t user_id FIELD(.since = 12); /* of a login or an invitation */
     bool is_invitation FIELD(.since = 12);
 } RECORD(token);
+
+/* Return what messages call @token: "user" or "token". */
+static inline const char *token_noun(const struct token *token)
+{
+    return token->is_user ? "user" : "token";
+}
 
 /* True for a user, a login or an invitation. */
 static inline bool token_is_of_user(const struct token *token)

@@ -15,8 +15,13 @@
 int user_find(struct store *store, const char *name, int64_t now_ms, struct token *ret,
               struct err *err);
 
-/* The same for the user that has exactly this @identity. No user has the identity "". */
+/* The same for the user that has this @identity. The case of an email address does not matter. No
+ * user has the identity "". */
 int user_find_by_identity(struct store *store, const char *identity, int64_t now_ms,
                           struct token *ret);
+
+/* Return the rights of a user or an API token as a new string, such as "the deployer role for blog
+ * at example.com". */
+char *user_rights_text(const struct token *token);
 
 #endif

@@ -38,6 +38,11 @@ static void add_amount(struct table *table, int64_t counted, int64_t limit,
         table_addf(table, "%s / %s", counted ? units(counted, first) : "0", units(limit, second));
 }
 
+static const char *kind_of(const struct quota_info *q)
+{
+    return q->is_user ? "user" : quota_kind_names[q->kind];
+}
+
 static void add_quota(struct table *table, const struct quota_info *q)
 {
     cleanup_buf struct buf stacks = BUF_INIT;
@@ -45,7 +50,7 @@ static void add_quota(struct table *table, const struct quota_info *q)
         buf_printf(&stacks, "%s%s", i ? ", " : "", q->stacks[i]);
     for (size_t i = 0; i < q->previews_n; i++)
         buf_printf(&stacks, "%s%s", i ? ", " : "; previews: ", q->previews[i]);
-    table_addf(table, "%s %s", quota_kind_names[q->kind], q->name);
+    table_addf(table, "%s %s", kind_of(q), q->name);
     add_amount(table, q->declared.memory_bytes, q->limits.memory_bytes, units_memory);
     add_amount(table, q->declared.cpu_milli, q->limits.cpu_milli, units_cpu);
     add_amount(table, q->declared.tasks, q->limits.tasks, units_count);
@@ -58,7 +63,7 @@ static void add_nodes(struct table *table, const struct quota_info *q)
 {
     for (size_t i = 0; i < q->nodes_n; i++) {
         const struct quota_grant *grant = &q->nodes[i].grant;
-        table_addf(table, "%s %s", quota_kind_names[q->kind], q->name);
+        table_addf(table, "%s %s", kind_of(q), q->name);
         table_add(table, q->nodes[i].node);
         add_amount(table, grant->used_bytes, grant->memory_bytes, units_memory);
         table_add(table, *str_or_empty(grant->error) ? grant->error
@@ -90,7 +95,7 @@ static void add_shares(const struct quota_info *q, struct buf *out)
                        shares[i].units(shares[i].held, first),
                        shares[i].units(shares[i].most, second));
     if (line.len > 0)
-        buf_printf(out, "Shares of %s %s: %s\n", quota_kind_names[q->kind], q->name, line.data);
+        buf_printf(out, "Shares of %s %s: %s\n", kind_of(q), q->name, line.data);
 }
 
 static void print_quotas(const struct quota_info *quotas, size_t n, bool by_node)

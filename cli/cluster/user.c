@@ -46,6 +46,8 @@ static int run_invite(struct cli *cli, const void *options, int words_n, char **
     else
         printf("Send this link to %s. It works once, within %s:\n\n  %s\n", words[0],
                units_duration(reply.expires_ms - clock_wall_ms() + 5000, left), reply.link);
+    if (reply.replaces && !cli->json)
+        cli_warn("this link replaces the earlier one, which works no more");
     return 0;
 }
 
@@ -55,11 +57,11 @@ static const struct command user_invite = {
         "[--role ROLE [--stack STACK]... [--domain DOMAIN]... [--identity ID] [--ttl DURATION]] "
         "NAME",
     .summary = "create a user, and print a link that logs it in",
-    .details =
-        "Create a user with a role, and print a link that works once, for a week. The\n"
-        "browser that opens it stays logged in until you revoke that. Roles are those of\n"
-        "'wherry token create'. For another browser of the same user, give only its name.\n\n"
-        "With --identity, the user gets no link, and logs in by single sign-on.",
+    .details = "Create a user with a role, and print a link that works once, for a week. The\n"
+               "browser that opens it stays logged in until you revoke that. A viewer reads, a\n"
+               "deployer also changes stacks, and an admin may do everything. For another browser\n"
+               "of the same user, give only its name. A new link replaces an unused one.\n\n"
+               "With --identity, the user gets no link, and logs in by single sign-on.",
     .examples = "  wherry user invite --role deployer --stack blog ann\n"
                 "  wherry user invite ann\n"
                 "  wherry user invite --role admin --identity bob@example.com bob\n",
@@ -83,6 +85,93 @@ static const struct command user_invite = {
     .json = true,
     .quiet = true,
     .run = run_invite,
+};
+
+/* --- set -------------------------------------------------------------------------------------- */
+
+struct set_options {
+    const char *role, *identity;
+    struct arg_texts stacks, domains;
+    bool all_stacks, no_domains, no_identity;
+};
+
+static void print_warnings(const struct user_change_reply *reply)
+{
+    for (size_t i = 0; i < reply->warnings_n; i++)
+        cli_warn("%s", reply->warnings[i]);
+}
+
+static int run_user_set(struct cli *cli, const void *options, int words_n, char **words,
+                        struct err *err)
+{
+    const struct set_options *o = options;
+    cleanup_of(user_set_request) struct user_set_request request = {
+        .name = str_copy(words[0]),
+        .role = str_copy(o->role),
+        .set_stacks = o->stacks.n > 0 || o->all_stacks,
+        .set_domains = o->domains.n > 0 || o->no_domains,
+        .set_identity = o->identity || o->no_identity,
+        .identity = str_copy(o->identity)};
+    cleanup_of(user_change_reply) struct user_change_reply reply = {0};
+    (void)words_n;
+    if ((o->role && !*o->role) || (o->identity && !*o->identity))
+        return err_set(err, ERR_INVALID, "%s must not be empty",
+                       o->role && !*o->role ? "--role" : "--identity");
+    if ((o->stacks.n > 0 && o->all_stacks) || (o->domains.n > 0 && o->no_domains) ||
+        (o->identity && o->no_identity))
+        return err_set(err, ERR_INVALID,
+                       "cannot both set and clear the stacks, domains or identity");
+    if (!o->role && !request.set_stacks && !request.set_domains && !request.set_identity)
+        return err_set(err, ERR_INVALID,
+                       "nothing to change: add --role, --stack, --domain or --identity");
+    for (size_t i = 0; i < o->stacks.n; i++)
+        LIST_ADD(request.stacks) = str_copy(o->stacks.items[i]);
+    for (size_t i = 0; i < o->domains.n; i++)
+        LIST_ADD(request.domains) = token_plain_domain(o->domains.items[i]);
+    if (cli_call(cli, "user.set", &request, &reply, err) < 0)
+        return err->code;
+    if (cli->json) {
+        cli_print_json_one(cli, &user_change_reply_type, &reply);
+        return 0;
+    }
+    printf("User %s has %s.\n", words[0], str_or_empty(reply.rights));
+    print_warnings(&reply);
+    return 0;
+}
+
+static const struct command user_set = {
+    .name = "set",
+    .usage = "[OPTION]... NAME",
+    .summary = "change a user's role, stacks, domains or identity",
+    .details = "Change what is given, and keep the rest. --stack and --domain replace the whole\n"
+               "list. The user stays logged in, and its git sources go on with the new rights.\n"
+               "Its open logs and shells end.",
+    .examples = "  wherry user set --stack blog --stack shop ann\n"
+                "  wherry user set --role viewer ann\n"
+                "  wherry user set --identity ann@example.com ann\n",
+    .options =
+        (const struct arg_option[]){
+            ARG_OPTION(struct set_options, ARG_TEXT, role, 0, "role", "ROLE",
+                       "admin, deployer or viewer"),
+            ARG_OPTION(struct set_options, ARG_TEXTS, stacks, 0, "stack", "STACK",
+                       "limit the user to this stack (repeatable)"),
+            ARG_OPTION(struct set_options, ARG_FLAG, all_stacks, 0, "all-stacks", NULL,
+                       "do not limit the user to stacks"),
+            ARG_OPTION(struct set_options, ARG_TEXTS, domains, 0, "domain", "DOMAIN",
+                       "allow sites only in this domain, and reserve it for them (repeatable)"),
+            ARG_OPTION(struct set_options, ARG_FLAG, no_domains, 0, "no-domains", NULL,
+                       "allow sites at any free name"),
+            ARG_OPTION(struct set_options, ARG_TEXT, identity, 0, "identity", "ID",
+                       "its email address or user name in single sign-on"),
+            ARG_OPTION(struct set_options, ARG_FLAG, no_identity, 0, "no-identity", NULL,
+                       "let the user log in with links instead"),
+            ARG_END,
+        },
+    .options_size = sizeof(struct set_options),
+    .words_min = 1,
+    .words_max = 1,
+    .json = true,
+    .run = run_user_set,
 };
 
 /* --- ls --------------------------------------------------------------------------------------- */
@@ -199,11 +288,13 @@ static int run_user_rm(struct cli *cli, const void *options, int words_n, char *
                        struct err *err)
 {
     (void)options;
-    for (int i = 0; i < words_n; i++)
-        if (cli_call(cli, "user.remove", &(struct name_request){words[i]}, &(struct empty){0},
-                     err) < 0 &&
+    for (int i = 0; i < words_n; i++) {
+        cleanup_of(user_change_reply) struct user_change_reply reply = {0};
+        if (cli_call(cli, "user.remove", &(struct name_request){words[i]}, &reply, err) < 0 &&
             cli_next(cli, words_n, err) < 0)
             return err->code;
+        print_warnings(&reply);
+    }
     return 0;
 }
 
@@ -212,7 +303,8 @@ static const struct command user_rm = {
     .usage = "NAME...",
     .summary = "remove users, and revoke their logins",
     .details = "Remove users and revoke their logins. Their stacks keep running, but git sources\n"
-               "that deploy as one of them stop deploying.",
+               "that deploy as one of them stop deploying. The command lists those, and the\n"
+               "users and tokens that they have created, which keep working.",
     .examples = "  wherry user rm ann\n",
     .words_min = 1,
     .words_max = -1,
@@ -225,6 +317,6 @@ const struct command command_user = {
     .summary = "invite people to the web UI, and revoke their logins",
     .examples = "  wherry user invite --role deployer --stack blog ann\n"
                 "  wherry user ls\n",
-    .subcommands =
-        (const struct command *const[]){&user_invite, &user_ls, &user_logout, &user_rm, NULL},
+    .subcommands = (const struct command *const[]){&user_invite, &user_ls, &user_set, &user_logout,
+                                                   &user_rm, NULL},
 };

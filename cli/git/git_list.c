@@ -30,6 +30,7 @@ static void add_row(struct table *table, const struct git_source_info *source,
     const char *state = own ? source->state : git_state_names[stack->state];
     table_add(table, state_word(stack, state));
     table_add(table, units_ago(stack->since_ms, clock_wall_ms(), ago));
+    table_add(table, own ? source->rights ?: source->owner ?: "admin" : "preview");
     if (*str_or_empty(stack->progress) && !str_equal(state, "error"))
         table_add(table, stack->progress);
     else if (*error && stack->state == GIT_FAILED && str_equal(error, stack->error))
@@ -66,8 +67,8 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
         puts(list.sources[i].name);
     if (cli->json || cli->quiet)
         return 0;
-    table_init(&table,
-               (const char *[]){"STACK", "URL", "REF", "COMMIT", "STATE", "SINCE", "", NULL});
+    table_init(&table, (const char *[]){"STACK", "URL", "REF", "COMMIT", "STATE", "SINCE", "RIGHTS",
+                                        "", NULL});
     for (size_t i = 0; i < list.sources_n; i++) {
         const struct git_source_info *source = &list.sources[i];
         add_row(&table, source, &source->stack);

@@ -173,8 +173,8 @@ static int start_from_stored(struct cli *cli, const char *name, struct git_set_r
                "maximum number of previews (default 5)"),                                          \
         OPTION(ARG_DURATION, preview_ttl_ms, 0, "preview-ttl", "DURATION",                         \
                "remove a preview this long after its last commit (default 7d)"),                   \
-        OPTION(ARG_TEXT, run_as, 0, "as", "TOKEN",                                                 \
-               "deploy with the rights of this token, or of " GIT_AS_CLUSTER " (requires admin)"), \
+        OPTION(ARG_TEXT, run_as, 0, "as", "NAME",                                                  \
+               "deploy with the rights of this user or token, or of " GIT_AS_CLUSTER),             \
         OPTION(ARG_FLAG, detach, 'd', "detach", NULL, "do not wait for the deploy")
 
 static int run_add(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
@@ -193,7 +193,7 @@ const struct command git_add = {
                "each new commit. URL is https://HOST/PATH, ssh://USER@HOST/PATH or\n"
                "USER@HOST:PATH. For ssh, a deploy key is generated and printed. Your sources\n"
                "with the same URL share their key or token.\n\n"
-               "Deploys have your rights, and stop if your token is revoked.",
+               "Deploys have your rights, and stop when you lose them.",
     .examples = "  wherry git add shop https://git.example.com/shop.git --branch main\n"
                 "  wherry git add blog git@git.example.com:me/stacks.git --dir blog\n"
                 "  wherry git add api https://git.example.com/api.git --tag 'v*' --token-stdin\n",
@@ -220,8 +220,9 @@ const struct command git_set = {
     .summary = "change a git source",
     .details = "Change the given settings, and keep the others. An empty value resets a\n"
                "setting, and a repeatable option replaces its whole list. From then on, the\n"
-               "source deploys with your rights. If you are an admin and it has a deployer's\n"
-               "token, it keeps that token unless you pass --as.",
+               "source deploys with your rights, but it gets more than it had only with --as.\n"
+               "If you are an admin, it keeps a deployer's rights. If its user or token is\n"
+               "gone, --as is required. Only admins may name others than themselves.",
     .examples = "  wherry git set shop --dir deploy\n"
                 "  wherry git set shop --previews '*' --preview-domain preview.example.com\n",
     .options =

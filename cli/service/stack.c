@@ -78,6 +78,20 @@ static void warn_of_git_source(struct cli *cli, const char *name)
                  stack);
 }
 
+/* Only admins can remove that service, and only they can list users. */
+static void warn_of_sign_on(struct cli *cli, const char *name)
+{
+    cleanup_of(user_list_reply) struct user_list_reply list = {0};
+    if (cli_call(cli, "user.list", &(struct name_request){0}, &list, &(struct err){0}) < 0 ||
+        !list.forward_auth || !str_starts(list.forward_auth, name))
+        return;
+    const char next = list.forward_auth[strlen(name)];
+    if (next == '.' || next == '\0')
+        cli_warn("the web UI at %s is now closed, because %s signed people in; deploy that again, "
+                 "or run 'wherry ui publish' with --no-forward-auth",
+                 str_or_empty(list.url), list.forward_auth);
+}
+
 static int wait_until_gone(struct cli *cli, const struct wait_options *o, const char *name,
                            struct err *err)
 {
@@ -109,8 +123,10 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
         else
             rv = cli_next(cli, words_n, err);
     }
-    for (int i = 0; i < asked; i++)
+    for (int i = 0; i < asked; i++) {
         warn_of_git_source(cli, words[i]);
+        warn_of_sign_on(cli, words[i]);
+    }
     for (int i = 0; i < asked && rv == 0 && !o->detach; i++)
         if (wait_until_gone(cli, o, words[i], err) < 0)
             rv = cli_next(cli, words_n, err);

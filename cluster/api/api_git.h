@@ -22,7 +22,8 @@
 #include "store/git/git_source.h"
 
 /* The request of git.add and git.set. git.set replaces all settings, but keeps the credentials that
- * are not given. The source deploys with the rights of the caller. If the URL uses ssh and there is
+ * are not given. The source deploys with the rights of the caller, but gets more rights than it had
+ * only through @run_as. If the URL uses ssh and there is
  * no key, a deploy key is generated. */
 struct git_set_request {
     char *name FIELD(.scope = SCOPE_BY_METHOD);
@@ -31,8 +32,8 @@ struct git_set_request {
     char *ssh_key FIELD(.secret = true); /* a private key without a passphrase */
     bool new_key;                        /* replace the deploy key with a generated one */
     bool adopt;                          /* take over a stack that was deployed from elsewhere */
-    /* The name of a token whose rights the source gets instead of the caller's, or GIT_AS_CLUSTER.
-     * Only admins may set this. */
+    /* The name of a user or token whose rights the source gets, or GIT_AS_CLUSTER. Only admins may
+     * name others than themselves. */
     char *run_as;
 } RECORD(git_set_request);
 
@@ -105,6 +106,7 @@ struct git_source_info {
     /* Updates start the new task first and roll back on failure, unless the Compose file says
      * otherwise. */
     bool safe_defaults;
+    char *rights; /* whose rights it has: "user ann", "token ci" or "admin" */
 } RECORD(git_source_info);
 
 /* The reply of git.list: all sources, or only the source that the request names. */

@@ -36,6 +36,7 @@ struct quota_info {
     char **previews FIELD(.scope = SCOPE_STACK); /* the git preview stacks of @stacks, which count
                                                     against the quota too */
     size_t previews_n;
+    bool is_user; /* @name is that of a user, not of a token */
 } RECORD(quota_info);
 
 struct quota_list_reply {

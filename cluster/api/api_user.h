@@ -18,6 +18,8 @@ struct publish_reply {
     char *url;
     bool cluster_ca;    /* browsers trust its certificate only if they have the site CA */
     char *forward_auth; /* the service for single sign-on; "": none */
+    char **warnings;    /* what else the change has done, and what is left to do */
+    size_t warnings_n;
 } RECORD(publish_reply);
 
 /* With only a name, an existing user gets a new link. */
@@ -37,6 +39,7 @@ struct invite_reply {
     char *url;          /* of the web UI */
     char *link;         /* works once; "" for a user with an identity */
     int64_t expires_ms; /* of @link */
+    bool replaces;      /* an earlier link was still unused, and works no more */
 } RECORD(invite_reply);
 
 struct login_info {
@@ -65,7 +68,30 @@ struct user_info {
 struct user_list_reply {
     struct user_info *users;
     size_t users_n;
+    char *url;          /* of the published web UI; "": it is not published */
+    char *forward_auth; /* the service for single sign-on; "": none */
 } RECORD(user_list_reply);
+
+/* Change a user in place. What is not given stays, but an admin has neither stacks nor domains. */
+struct user_set_request {
+    char *name;
+    char *role;      /* "": as it is */
+    bool set_stacks; /* replace them with @stacks; none: all */
+    char **stacks;
+    size_t stacks_n;
+    bool set_domains; /* replace them with @domains; none: any free name */
+    char **domains;
+    size_t domains_n;
+    bool set_identity; /* replace it with @identity; "": the user logs in with links */
+    char *identity;
+} RECORD(user_set_request);
+
+/* The reply of user.set and user.remove. */
+struct user_change_reply {
+    char *rights;    /* of a changed user, as in "the deployer role for blog" */
+    char **warnings; /* what became of its git sources, and the access it made that still works */
+    size_t warnings_n;
+} RECORD(user_change_reply);
 
 struct logout_request {
     char *name;
@@ -74,6 +100,7 @@ struct logout_request {
 
 struct login_request {
     char *browser; /* "Firefox on Android" */
+    bool dry_run;  /* only check that the invitation still works */
 } RECORD(login_request);
 
 struct login_reply {

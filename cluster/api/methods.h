@@ -54,7 +54,8 @@ enum verb_flags {
     X("user.invite", invite_request, invite_reply, api_user_invite, VERB_FRESH)                    \
     X("user.list", name_request, user_list_reply, api_user_list, VERB_READ)                        \
     X("user.logout", logout_request, empty, api_user_logout, VERB_FRESH)                           \
-    X("user.remove", name_request, empty, api_user_remove, VERB_FRESH)                             \
+    X("user.set", user_set_request, user_change_reply, api_user_set, VERB_FRESH)                   \
+    X("user.remove", name_request, user_change_reply, api_user_remove, VERB_FRESH)                 \
     X("quota.set", change_quota_set, empty, api_quota_set, 0)                                      \
     X("quota.list", empty, quota_list_reply, api_quota_list, VERB_READ | VERB_SEE)                 \
     X("quota.remove", change_quota_remove, empty, api_quota_remove, 0)                             \

@@ -211,12 +211,6 @@ static bool is_over(void *arg, int64_t tag)
     return true;
 }
 
-static void explain_revoked(struct err *err)
-{
-    err_set_reason(err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
-                   "the token was revoked or has expired");
-}
-
 /* End the calls whose token is not good any more, and the connections that showed it. */
 static void look(struct callers *callers)
 {
@@ -224,13 +218,14 @@ static void look(struct callers *callers)
     struct err stale = {0};
     struct err gone;
     bool served = callers_check_state(d, &stale) == 0;
-    explain_revoked(&gone);
     for (struct api_call *c = callers->watched, *next; c; c = next) {
         next = c->next;
-        if (!caller_is_valid(d->store, &c->caller, daemon_now_ms(d)))
+        if (!caller_is_valid(d->store, &c->caller, daemon_now_ms(d))) {
+            caller_explain_invalid(d->store, &c->caller, daemon_now_ms(d), &gone);
             api_cut(c, &gone);
-        else if (!served)
+        } else if (!served) {
             api_cut(c, &stale);
+        }
     }
     struct good_tokens good = {.daemon = d};
     server_end_if(d->server, is_over, &good);
@@ -433,7 +428,7 @@ static void on_confirmed(void *arg, const struct err *failed)
     else if (err.code == ERR_UNAVAILABLE)
         explain_stale(d, &err);
     else if (err.code == 0 && !caller_is_valid(d->store, &c->caller, daemon_now_ms(d)))
-        explain_revoked(&err);
+        caller_explain_invalid(d->store, &c->caller, daemon_now_ms(d), &err);
     if (err.code != 0) {
         api_fail(c, &err);
     } else {

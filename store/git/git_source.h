@@ -91,6 +91,7 @@ struct git_source {
     bool has_webhook;
     int64_t owner_id; /* the token whose rights its deploys have; 0: an admin's rights */
     char *owner;      /* that token's name, or its ID */
+    bool owner_is_user FIELD(.since = 12);
     bool paused;
     int64_t requests; /* counts the requests to poll now */
     int64_t answered; /* how many of those requests the last report has answered */
@@ -167,8 +168,9 @@ struct git_stack {
  * @source are read. */
 struct change_git_set {
     struct git_source source;
-    int64_t expected_revision; /* 0: the source must not exist yet */
-    bool adopt;                /* take over an existing stack of another project */
+    bool new_webhook_secret FIELD(.since = 12); /* for the event */
+    int64_t expected_revision;                  /* 0: the source must not exist yet */
+    bool adopt;                                 /* take over an existing stack of another project */
 } RECORD(change_git_set);
 
 enum git_action {

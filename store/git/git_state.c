@@ -5,6 +5,7 @@
 #include "base/reason.h"
 #include "store/db/internal.h"
 #include "store/quota/stop_previews_for_quota.h"
+#include "store/resource_owner.h"
 #include "store/task/run_once.h"
 
 enum {
@@ -33,6 +34,19 @@ char *git_preview_source(struct store *store, const char *stack)
     return found && git_stack_is_live_preview(&row) ? steal(&row.source) : NULL;
 }
 
+char *git_source_rights(const struct git_source *source)
+{
+    return source->owner_id == 0 ? str_copy("admin")
+                                 : str_printf("%s %.63s", source->owner_is_user ? "user" : "token",
+                                              str_or_empty(source->owner));
+}
+
+bool git_source_suits(const struct git_source *source, const struct token *token)
+{
+    return token->role != TOKEN_VIEWER &&
+           (token->stacks_n == 0 || token_lists(token, str_or_empty(source->name)));
+}
+
 int git_source_owner(struct store *store, const struct git_source *source, int64_t now_ms,
                      struct token *ret, struct err *err)
 {
@@ -40,16 +54,19 @@ int git_source_owner(struct store *store, const struct git_source *source, int64
     bool exists =
         source->owner_id == 0 || store_get(store, TABLE_TOKEN, source->owner_id, &token) == 0;
     /* As in token_end_ms(): where the state's time ran ahead, only a clock can tell the end. */
-    if (exists && (token.expires_ms == 0 || token_end_ms(&token) > now_ms)) {
+    const bool is_live = exists && (token.expires_ms == 0 || token_end_ms(&token) > now_ms);
+    if (is_live && (!token.is_user || git_source_suits(source, &token))) {
         *ret = token;
         return 0;
     }
     if (exists)
         record_release(&token_type, &token);
-    return err_set_reason(
-        err, ERR_DENIED, REASON_GIT_TOKEN_REVOKED, source->name,
-        "the git source deploys with token %.63s, which was revoked or has expired",
-        str_or_empty(source->owner));
+    cleanup_free char *rights = git_source_rights(source);
+    return err_set_reason(err, ERR_DENIED, REASON_GIT_TOKEN_REVOKED, source->name,
+                          "the git source has the rights of %s, %s", rights,
+                          is_live                 ? "who may no longer deploy this stack"
+                          : source->owner_is_user ? "who was removed or has expired"
+                                                  : "which was revoked or has expired");
 }
 
 enum git_presence git_stack_presence(struct store *store, const struct git_stack *row)

@@ -18,8 +18,15 @@ void git_stacks_of(struct store *store, const char *name, struct git_stack **ret
 /* If @stack is a preview, return the name of its source as a new string, and otherwise NULL. */
 char *git_preview_source(struct store *store, const char *stack);
 
+/* Return whose rights @source has, as a new string: "user ann", "token ci" or "admin". */
+char *git_source_rights(const struct git_source *source);
+
+/* Return true if @token may deploy the stack of @source. */
+bool git_source_suits(const struct git_source *source, const struct token *token);
+
 /* Get the token whose rights the deploys of @source have. The caller releases *@ret. Fails with
- * ERR_DENIED if that token was revoked or has expired at @now_ms. */
+ * ERR_DENIED if that token was revoked or has expired at @now_ms, or is a user who may no longer
+ * deploy the stack. */
 int git_source_owner(struct store *store, const struct git_source *source, int64_t now_ms,
                      struct token *ret, struct err *err);
 

@@ -59,6 +59,9 @@ await test("an invitation logs in once, after a click", async () => {
   await stranger.getByRole("button", { name: "Accept invitation" }).click();
   await seeIn(stranger, "already used");
   await stranger.context().close();
+  const again = await open(link);
+  await seeIn(again, "nodes up");
+  await again.close();
 });
 
 await test("the login lasts when the browser is opened again", async () => {

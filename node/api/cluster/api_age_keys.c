@@ -115,7 +115,7 @@ void api_age_create(struct api_call *c, const void *request)
     }
     if (!caller_sees(&c->caller, stack)) {
         api_fail_with(c, ERR_DENIED,
-                      "this token can only use the keys of its own stacks: run 'wherry secret key "
+                      "you can only use the keys of your own stacks: run 'wherry secret key "
                       "--stack %s'",
                       c->caller.token.stacks[0]);
         return;
@@ -150,7 +150,7 @@ static int refuse_key(struct api_call *c, struct err *err)
                        "'wherry secret key --stack %s'",
                        shared);
     return err_set(err, ERR_DENIED,
-                   "this token can only decrypt files for its own stacks: add the recipient that "
+                   "you can only decrypt files for your own stacks: add the recipient that "
                    "'wherry secret key --stack %s' prints",
                    stack);
 }

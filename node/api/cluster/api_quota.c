@@ -11,6 +11,7 @@
 #include "store/quota/quota_demand.h"
 #include "store/quota/quota_scope.h"
 #include "store/resource_owner.h"
+#include "store/user.h"
 
 static bool sees_any(const struct caller *caller, const struct stack_quota *quota)
 {
@@ -40,6 +41,8 @@ static void describe(struct api_call *c, const struct stack_quota *quota, struct
                                .name = str_copy(quota->name),
                                .limits = quota->limits,
                                .declared = quota_demand(store, quota)};
+    cleanup_of(token) struct token user = {0};
+    ret->is_user = quota->kind == QUOTA_TOKEN && user_find(store, quota->name, 0, &user, NULL) == 0;
     quota_excess_text(&quota->limits, &ret->declared, NULL, &excess);
     ret->excess = buf_take(&excess);
     for (size_t i = 0; i < quota->stacks_n; i++)

@@ -7,6 +7,7 @@
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
+#include "store/git/git_state.h"
 #include "store/network/ui_site.h"
 #include "store/user.h"
 
@@ -59,6 +60,16 @@ static int read_role(const char *name, enum token_role *ret, struct err *err)
                    name);
 }
 
+static int check_sign_on(struct store *store, const char *identity, struct err *err)
+{
+    cleanup_free char *auth_service = ui_site_auth_service(store);
+    if (!*str_or_empty(identity) || auth_service)
+        return 0;
+    return err_set(err, ERR_INVALID,
+                   "an identity needs single sign-on: first run 'wherry ui publish' with "
+                   "--forward-auth");
+}
+
 /* The secret of the user's own row is thrown away. */
 static int draft_user(struct api_call *c, const struct invite_request *r,
                       struct change_user_invite *change, struct err *err)
@@ -70,20 +81,32 @@ static int draft_user(struct api_call *c, const struct invite_request *r,
                                 .domains = r->domains,
                                 .domains_n = r->domains_n,
                                 .identity = r->identity};
-    cleanup_free char *auth_service = ui_site_auth_service(c->daemon->store);
     record_copy(&token_type, &given, &change->user);
     change->is_new = *str_or_empty(r->role) || r->stacks_n > 0 || r->domains_n > 0 ||
                      *str_or_empty(r->identity) || r->ttl_ms != 0;
     if (!change->is_new)
         return 0;
-    if (*str_or_empty(r->identity) && !auth_service)
-        return err_set(err, ERR_INVALID,
-                       "an identity needs single sign-on: first run 'wherry ui publish' with "
-                       "--forward-auth");
-    if (read_role(str_or_empty(r->role), &change->user.role, err) < 0)
+    if (check_sign_on(c->daemon->store, r->identity, err) < 0 ||
+        read_role(str_or_empty(r->role), &change->user.role, err) < 0)
         return err->code;
     cleanup_free char *secret = api_token_draft(c, r->ttl_ms, &change->user, err);
     return secret ? 0 : err->code;
+}
+
+static bool has_invitation(struct daemon *d, const char *name)
+{
+    cleanup_of(token) struct token user = {0};
+    struct token *tokens;
+    size_t n;
+    bool found = false;
+    if (user_find(d->store, name, daemon_now_ms(d), &user, NULL) < 0)
+        return false;
+    store_list(d->store, TABLE_TOKEN, BY_NONE, 0, &tokens, &n);
+    for (const struct token *t = tokens; t < tokens + n; t++)
+        found |= t->user_id == user.id && t->is_invitation &&
+                 !caller_token_is_over(d->store, t, daemon_now_ms(d));
+    record_free_list(&token_type, tokens, n);
+    return found;
 }
 
 static int draft_invitation(struct user_work *work, const struct invite_request *r,
@@ -98,6 +121,7 @@ static int draft_invitation(struct user_work *work, const struct invite_request 
     work->invited = (struct invite_reply){.name = str_copy(r->name), .url = str_printf("%s/", url)};
     if (*str_or_empty(r->identity))
         return 0;
+    work->invited.replaces = has_invitation(c->daemon, str_or_empty(r->name));
     change->invitation.kind = TOKEN_CALL;
     const int64_t ttl_ms = r->ttl_ms > 0 && r->ttl_ms < INVITATION_MS ? r->ttl_ms : INVITATION_MS;
     work->secret = api_token_draft(c, ttl_ms, &change->invitation, err);
@@ -148,6 +172,10 @@ void api_page_login(struct api_call *c, const void *request)
 {
     const struct login_request *r = request;
     const struct caller *caller = &c->caller;
+    if (r->dry_run && caller->is_logging_in) {
+        api_reply(c, &(struct login_reply){0});
+        return;
+    }
     cleanup_of(change_user_login) struct change_user_login change = {
         .invitation_id = caller->login_id,
         .login = {.kind = TOKEN_CALL, .user_id = caller->token.id}};
@@ -246,6 +274,8 @@ void api_user_list(struct api_call *c, const void *request)
                   : t->is_user && !caller_token_is_over(d->store, t, daemon_now_ms(d)))
             describe_user(d, t, tokens, n, &LIST_ADD(reply.users));
     record_free_list(&token_type, tokens, n);
+    reply.url = ui_site_url(d->store);
+    reply.forward_auth = ui_site_auth_service(d->store);
     api_reply(c, &reply);
 }
 
@@ -257,9 +287,145 @@ void api_user_logout(struct api_call *c, const void *request)
         api_propose(c, CHANGE_USER_LOGOUT, &(struct change_user_logout){user.id, r->login_id});
 }
 
+/* A user.set or user.remove that is being answered. */
+struct user_change {
+    struct api_call *call;
+    const struct token *user; /* as it will be; only until the change is proposed */
+    bool removes;
+    struct user_change_reply reply;
+};
+
+static void note_git_source(void *arg, const void *row)
+{
+    struct user_change *u = arg;
+    const struct git_source *source = row;
+    if (source->owner_id != u->user->id)
+        return;
+    if (u->removes || !git_source_suits(source, u->user))
+        LIST_ADD(u->reply.warnings) =
+            str_printf("git source %s no longer deploys, because it has the rights of user %s; "
+                       "give it others with 'wherry git set %s --as NAME'",
+                       source->name, u->user->name, source->name);
+    else
+        LIST_ADD(u->reply.warnings) =
+            str_printf("git source %s deploys as user %s, so all who can push to it now have %s",
+                       source->name, u->user->name, u->reply.rights);
+}
+
+/* Its creator is "NODE, user NAME", perhaps followed by a login (api_token_draft()). */
+static bool was_created_by(const struct token *token, const struct token *user)
+{
+    const char *comma = strstr(str_or_empty(token->created_by), ", ");
+    cleanup_free char *creator = author_person(comma ? comma + strlen(", ") : "");
+    cleanup_free char *title = str_printf("user %s", user->name);
+    return str_equal(creator, title);
+}
+
+static void note_creation(struct user_change *u, const struct token *t)
+{
+    struct daemon *d = u->call->daemon;
+    if ((t->user_id != 0 && !t->is_invitation) || t->user_id == u->user->id ||
+        t->id == u->user->id || t->used_by != 0 || !was_created_by(t, u->user) ||
+        caller_token_is_over(d->store, t, daemon_now_ms(d)))
+        return;
+    cleanup_of(token) struct token invited = {0};
+    cleanup_free char *name =
+        *str_or_empty(t->name) ? str_copy(t->name) : str_printf("%" PRId64, t->id);
+    cleanup_free char *rights =
+        t->kind == TOKEN_CALL ? user_rights_text(t) : str_copy("the right to add nodes");
+    if (!t->is_invitation)
+        LIST_ADD(u->reply.warnings) =
+            str_printf("%s created %s %s, which still has %s; to end that, run 'wherry %s rm %s'",
+                       u->user->name, token_noun(t), name, rights, token_noun(t), name);
+    else if (store_get(d->store, TABLE_TOKEN, t->user_id, &invited) == 0)
+        LIST_ADD(u->reply.warnings) =
+            str_printf("%s has seen the invitation of user %s, which still works; to replace it, "
+                       "run 'wherry user invite %s'",
+                       u->user->name, invited.name, invited.name);
+}
+
+static void note_creations(struct user_change *u)
+{
+    struct token *tokens;
+    size_t n;
+    store_list(u->call->daemon->store, TABLE_TOKEN, BY_NONE, 0, &tokens, &n);
+    for (size_t i = 0; i < n; i++)
+        note_creation(u, &tokens[i]);
+    record_free_list(&token_type, tokens, n);
+}
+
+static void on_user_changed(void *arg, const struct change_result *result)
+{
+    cleanup_free struct user_change *u = arg;
+    if (result->err.code != 0)
+        api_fail(u->call, &result->err);
+    else
+        api_reply(u->call, &u->reply);
+    record_release(&user_change_reply_type, &u->reply);
+}
+
+static void propose_user_change(struct user_change *u, int kind, const void *change)
+{
+    struct api_call *c = u->call;
+    callers_done(c); /* the caller may be that user */
+    propose_change_for(c->daemon->member->propose, &c->caller, kind, change, NULL,
+                       PROPOSE_TIMEOUT_MS, on_user_changed, mem_copy(u, sizeof(*u)));
+}
+
+/* @user borrows from @r. */
+static int edit_user(struct store *store, const struct user_set_request *r, struct token *user,
+                     struct err *err)
+{
+    if (*str_or_empty(r->role) && read_role(r->role, &user->role, err) < 0)
+        return err->code;
+    if (user->role == TOKEN_ADMIN)
+        user->stacks_n = user->domains_n = 0;
+    if (r->set_stacks) {
+        user->stacks = r->stacks;
+        user->stacks_n = r->stacks_n;
+    }
+    if (r->set_domains) {
+        user->domains = r->domains;
+        user->domains_n = r->domains_n;
+    } else if (user->domains_n > 0 && (user->role != TOKEN_DEPLOYER || user->stacks_n == 0)) {
+        return err_set(err, ERR_INVALID,
+                       "only a deployer with stacks can have domains: add --no-domains");
+    }
+    if (!r->set_identity || str_equal(str_or_empty(r->identity), str_or_empty(user->identity)))
+        return 0;
+    user->identity = r->identity;
+    return check_sign_on(store, r->identity, err);
+}
+
+void api_user_set(struct api_call *c, const void *request)
+{
+    const struct user_set_request *r = request;
+    struct store *store = c->daemon->store;
+    cleanup_of(token) struct token old = {0};
+    struct err err;
+    if (!find_user(c, r->name, &old))
+        return;
+    struct change_user_set change = {old}; /* borrows */
+    if (edit_user(store, r, &change.user, &err) < 0) {
+        api_fail(c, &err);
+        return;
+    }
+    struct user_change u = {c, &change.user, .reply.rights = user_rights_text(&change.user)};
+    cleanup_free char *before = user_rights_text(&old);
+    if (!str_equal(before, u.reply.rights))
+        store_each(store, TABLE_GIT_SOURCE, note_git_source, &u);
+    if (old.role == TOKEN_ADMIN && change.user.role != TOKEN_ADMIN)
+        note_creations(&u);
+    propose_user_change(&u, CHANGE_USER_SET, &change);
+}
+
 void api_user_remove(struct api_call *c, const void *request)
 {
     cleanup_of(token) struct token user = {0};
-    if (find_user(c, ((const struct name_request *)request)->name, &user))
-        api_propose(c, CHANGE_TOKEN_DELETE, &(struct change_token_delete){user.id});
+    struct user_change u = {c, &user, .removes = true};
+    if (!find_user(c, ((const struct name_request *)request)->name, &user))
+        return;
+    store_each(c->daemon->store, TABLE_GIT_SOURCE, note_git_source, &u);
+    note_creations(&u);
+    propose_user_change(&u, CHANGE_TOKEN_DELETE, &(struct change_token_delete){user.id});
 }

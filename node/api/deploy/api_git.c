@@ -12,11 +12,14 @@
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/monitor/status/describe_git_sources.h"
+#include "node/plan/stack_comparison.h"
 #include "node/security/auth/git_rights.h"
 #include "node/security/trust/git_credentials.h"
+#include "store/audit_trail.h"
 #include "store/git/git_state.h"
 #include "store/level.h"
 #include "store/network/ui_site.h"
+#include "store/resource_owner.h"
 
 #include <sys/param.h>
 
@@ -74,51 +77,83 @@ static void match_token(void *arg, const void *row)
         record_copy(&token_type, token, &search->found);
 }
 
-/* An admin who changes a setting must not thereby give an admin's rights to all who can push. */
-static bool keep_owner(struct setting *s, struct token *ret)
+/* True if @a may do nothing that @b may not. Neither is an admin. */
+static bool is_within(const struct token *a, const struct token *b)
+{
+    bool within = (b->stacks_n == 0 || a->stacks_n > 0) && (b->domains_n == 0 || a->domains_n > 0);
+    for (size_t i = 0; i < a->stacks_n && b->stacks_n > 0; i++)
+        within &= token_lists(b, a->stacks[i]);
+    for (size_t i = 0; i < a->domains_n && b->domains_n > 0; i++)
+        within &= names_include(b->domains, b->domains_n, a->domains[i]);
+    return within;
+}
+
+/* The owner if the request names none; a zeroed token stands for an admin's rights. Whoever changes
+ * a setting must not thereby give more rights to all who can push. */
+static int default_owner(struct setting *s, struct token *ret, struct err *err)
 {
     struct daemon *d = s->call->daemon;
-    cleanup_of(token) struct token owner = {0};
-    struct err ignored;
-    if (!is_admin(&s->call->caller) ||
-        git_source_owner(d->store, &s->old, daemon_now_ms(d), &owner, &ignored) < 0 ||
-        owner.role == TOKEN_ADMIN)
-        return false;
-    record_copy(&token_type, &owner, ret);
-    return true;
+    const struct caller *caller = &s->call->caller;
+    cleanup_of(token) struct token old = {0};
+    struct err why;
+    if (git_source_owner(d->store, &s->old, daemon_now_ms(d), &old, &why) < 0)
+        return err_set_reason(
+            err, ERR_INVALID, REASON_GIT_TOKEN_REVOKED, s->old.name,
+            "%.140s; choose its new rights with --as NAME, since all who can push get them",
+            why.msg);
+    if (old.role != TOKEN_ADMIN && is_admin(caller)) {
+        record_copy(&token_type, &old, ret);
+    } else if (old.role != TOKEN_ADMIN && !is_within(&caller->token, &old)) {
+        cleanup_free char *rights = git_source_rights(&s->old);
+        return err_set(
+            err, ERR_INVALID,
+            "the git source has the rights of %s, and you have more; to give yours to all "
+            "who can push, add --as with your own name",
+            rights);
+    } else if (!caller->trusted) {
+        record_copy(&token_type, &caller->token, ret);
+    }
+    return 0;
+}
+
+static int named_owner(struct setting *s, const char *name, struct token *ret, struct err *err)
+{
+    const struct caller *caller = &s->call->caller;
+    struct token_search search = {.name = name};
+    store_each(s->call->daemon->store, TABLE_TOKEN, match_token, &search);
+    *ret = search.found;
+    if (!is_admin(caller) && ret->id != caller->token.id)
+        return err_set(err, ERR_DENIED,
+                       "--as with another name than yours requires the admin role");
+    if (!ret->id && !str_equal(name, GIT_AS_CLUSTER))
+        return err_set_reason(
+            err, ERR_NOTFOUND, REASON_NO_SUCH_TOKEN, name,
+            "no such token or user: %.64s (see 'wherry token ls' and 'wherry user ls')", name);
+    return 0;
 }
 
 static int choose_owner(struct setting *s, const char *run_as, struct err *err)
 {
-    const struct caller *caller = &s->call->caller;
     struct git_source *row = &s->change.source;
-    struct token_search search = {.name = run_as};
-    if (*run_as && !is_admin(caller))
-        return err_set(err, ERR_DENIED, "--as requires the admin role");
-    const bool kept = !*run_as && keep_owner(s, &search.found);
-    if (*run_as ? str_equal(run_as, GIT_AS_CLUSTER) : caller->trusted && !kept)
-        return 0;
-    if (*run_as)
-        store_each(s->call->daemon->store, TABLE_TOKEN, match_token, &search);
-    else if (!kept)
-        record_copy(&token_type, &caller->token, &search.found);
-    cleanup_of(token) struct token token = search.found;
-    if (!token.id)
-        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TOKEN, run_as,
-                              "no such token: %.64s (see 'wherry token ls')", run_as);
-    if (token.role == TOKEN_VIEWER ||
-        !caller_sees(&(struct caller){.token = token}, str_or_empty(row->name)))
-        return err_set(err, ERR_INVALID, "token %.64s cannot deploy this stack", run_as);
-    if (git_rights_check_previews(s->call->daemon->store, &token, row, err) < 0)
+    cleanup_of(token) struct token token = {0};
+    if ((*run_as ? named_owner(s, run_as, &token, err) : default_owner(s, &token, err)) < 0)
         return err->code;
+    if (!token.id)
+        return 0;
     row->owner_id = token.id;
+    row->owner_is_user = token.is_user;
     row->owner =
         *str_or_empty(token.name) ? str_copy(token.name) : str_printf("%" PRId64, token.id);
+    if (!git_source_suits(row, &token))
+        return err_set(err, ERR_INVALID, "%s %s cannot deploy this stack", token_noun(&token),
+                       row->owner);
+    if (git_rights_check_previews(s->call->daemon->store, &token, row, err) < 0)
+        return err->code;
     if (token.expires_ms != 0)
         LIST_ADD(s->reply.warnings) =
-            str_printf("deploys will stop when token %s expires; an admin can prevent that with "
-                       "'wherry git set %s --as " GIT_AS_CLUSTER "'",
-                       row->owner, str_or_empty(row->name));
+            str_printf("deploys will stop when %s %s expires; an admin can prevent that with "
+                       "'wherry git set %s --as NAME'",
+                       token_noun(&token), row->owner, str_or_empty(row->name));
     return 0;
 }
 
@@ -247,7 +282,8 @@ static int prepare(struct setting *s, const struct git_set_request *r, bool add,
     row->name = str_copy(str_or_empty(r->name));
     record_copy(&git_settings_type, &r->settings, &row->settings);
     s->change.adopt = r->adopt;
-    if (!add && store_find(d->store, TABLE_GIT_SOURCE, row->name, &s->old) < 0)
+    if (!add && (!caller_holds(&s->call->caller, row->name) ||
+                 store_find(d->store, TABLE_GIT_SOURCE, row->name, &s->old) < 0))
         return no_such_source(row->name, err);
     s->change.expected_revision = s->old.revision;
     row->safe_defaults = add && store_level(d->store) >= GIT_SAFE_DEFAULTS_LEVEL;
@@ -327,13 +363,14 @@ static int prepare_webhook(struct setting *s, const struct git_webhook_request *
     if (store_find(d->store, TABLE_GIT_SOURCE, name, row) < 0)
         return no_such_source(name, err);
     if (!is_admin(&s->call->caller) && row->owner_id != s->call->caller.token.id)
-        return err_set(
-            err, ERR_DENIED,
-            "only an admin or the token that set up git source %s can change its webhook", name);
+        return err_set(err, ERR_DENIED,
+                       "only an admin or whoever set up git source %s can change its webhook",
+                       name);
     if (git_credentials_open(d, row, &s->credentials, err) < 0)
         return err->code;
     s->change.expected_revision = row->revision;
     s->new_secret = !r->remove;
+    s->change.new_webhook_secret = s->new_secret && store_level(d->store) >= AUDIT_LEVEL;
     record_release(&sealed_type, &row->credentials);
     free(steal(&s->credentials.webhook_secret));
     if (s->new_secret) {

@@ -126,7 +126,7 @@ static void abandon(struct gitops *g, const struct git_stack *row)
     struct git_task *t = task_for(g, GIT_JOB_DEPLOY, row);
     t->token_id = row->token_id;
     t->answer.outcome = (struct git_outcome){
-        .error = str_copy("its token was revoked during the deploy"), .retry = true};
+        .error = str_copy("the git source lost its rights during the deploy"), .retry = true};
     on_deployed(t);
 }
 

@@ -237,7 +237,7 @@ static int check_here(const struct proposal *q, struct err *err)
     if (space_check(d, &q->change, err) < 0)
         return err->code;
     if (!caller_is_valid(d->store, &q->caller, daemon_now_ms(d)))
-        return err_set(err, ERR_DENIED, "the token was revoked or has expired");
+        return caller_explain_invalid(d->store, &q->caller, daemon_now_ms(d), err);
     if (rights_check_change(d->store, &q->caller, (int)q->change.kind, q->change.body, err) < 0)
         return err->code;
     int rv = feature_level_check(d, &q->change, err);

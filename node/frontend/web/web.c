@@ -262,7 +262,7 @@ static bool may_measure(const struct web *web, struct http_request *r)
         http_refuse(r, 401, ERR_DENIED, "a token is required: send it as Authorization: Bearer");
     else if (scoped)
         http_refuse(r, 403, ERR_DENIED,
-                    "metrics cover all stacks, but this token is limited to specific stacks");
+                    "metrics cover all stacks, but you are limited to specific stacks");
     return rv == 0 && !scoped;
 }
 

@@ -131,6 +131,7 @@ void git_describe_source(struct store *store, const struct git_source *source, i
         .paused = source->paused,
         .polling = !source->paused && !stopped && source->requests != source->answered,
         .owner = str_copy(source->owner),
+        .rights = git_source_rights(source),
         .public_key = str_copy(source->public_key),
         .has_key = source->has_key,
         .has_token = source->has_token,

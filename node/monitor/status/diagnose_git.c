@@ -31,7 +31,9 @@ static void judge_source(struct store *store, const struct git_source *source, i
         diagnose_add(to, REASON_GIT_PAUSED, FINDING_NOTE, KIND, name, advice,
                      "this git source is paused, so new commits are not deployed");
     } else if (git_source_owner(store, source, now_ms, &owner, &why) < 0) {
-        advice = str_printf("to give it your rights, run 'wherry git set %s'", name);
+        advice = str_printf("run 'wherry git set %s --as NAME' with a user or token whose rights "
+                            "all who can push may have",
+                            name);
         diagnose_add(to, REASON_GIT_TOKEN_REVOKED, FINDING_WARNING, KIND, name, advice,
                      "new commits are not deployed: %s", why.msg);
     } else if (*str_or_empty(source->problem)) {

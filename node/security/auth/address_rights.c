@@ -103,20 +103,22 @@ int address_rights_check_sizes(struct store *store, const struct caller *caller,
         struct network_prefix range;
         if (address_rights_is_new_subnet(store, name, network->prefix6, &range) &&
             range.length < OWN_PREFIX6_MIN)
-            return err_set(err, ERR_DENIED,
-                           "network %.50s: subnet %.43s is too large for this token (limit /%d); "
-                           "choose a smaller one, or leave it out",
-                           name, network->prefix6, OWN_PREFIX6_MIN);
+            return err_set(
+                err, ERR_DENIED,
+                "network %.50s: subnet %.43s is too large for a limited deployer (limit /%d); "
+                "choose a smaller one, or leave it out",
+                name, network->prefix6, OWN_PREFIX6_MIN);
         if (address_rights_is_new_subnet(store, name, network->prefix, &range))
             added = network;
         sum += count_addresses4(network->prefix);
     }
     if (!added || sum + count_other_addresses(store, change) <= OWN_ADDRESSES_MAX)
         return 0;
-    return err_set(err, ERR_DENIED,
-                   "network %.50s: subnet %.43s is too large for this token: a stack's subnets may "
-                   "add up to two /16; choose a smaller one, or leave it out",
-                   str_or_empty(added->name), added->prefix);
+    return err_set(
+        err, ERR_DENIED,
+        "network %.50s: subnet %.43s is too large for a limited deployer: a stack's subnets may "
+        "add up to two /16; choose a smaller one, or leave it out",
+        str_or_empty(added->name), added->prefix);
 }
 
 /* A wildcard covers one label. */
@@ -162,13 +164,13 @@ int address_rights_check_domain(struct store *store, const struct token *token, 
         buf_printf(&domains, "%s%s", i ? ", " : "", token->domains[i]);
     if (domains.len > 0)
         return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, host,
-                              "%.100s is outside the domains that this token may use: %.100s", host,
-                              domains.data);
+                              "%.100s is outside the domains that this %s may use: %.100s", host,
+                              token_noun(token), domains.data);
     store_each(store, TABLE_TOKEN, match_token, &m);
     if (m.others <= m.own)
         return 0;
     return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, host,
-                          "%.100s is in a domain that is reserved for another token", host);
+                          "%.100s is in a domain that is reserved for somebody else", host);
 }
 
 /* A name takes precedence over a wildcard, and a token with domains has been given the name. */
@@ -187,10 +189,27 @@ static int check_host(struct store *store, const struct caller *caller, const ch
         }
     if (!overlaps)
         return address_rights_check_domain(store, &caller->token, stack, host, err);
-    return err_set(err, ERR_DENIED,
-                   "%.100s overlaps a host name of another stack: deploying it requires a token "
-                   "that can access both stacks",
-                   host);
+    return err_set(
+        err, ERR_DENIED,
+        "%.100s overlaps a host name of another stack: deploying it requires access to both stacks",
+        host);
+}
+
+/* Browsers still have what they stored for the web UI. A stack keeps a name that it already has. */
+static int check_former_ui(struct store *store, const char *stack, const char *host,
+                           const struct service *services, size_t n, struct err *err)
+{
+    if (!ui_site_was_at(store, host))
+        return 0;
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; k < services[i].spec.routes_n; k++)
+            if (str_equal(services[i].stack, stack) &&
+                str_equal(services[i].spec.routes[k].host, host))
+                return 0;
+    return err_set_reason(
+        err, ERR_DENIED, REASON_NOT_OWNER, host,
+        "%.100s %s a former address of the web UI: deploying it requires the admin role", host,
+        *host == '*' ? "covers" : "is");
 }
 
 static bool asks_the_same(const struct forward_auth *a, const struct forward_auth *b)
@@ -229,7 +248,7 @@ static int check_forward_auth(struct store *store, const struct caller *caller, 
     return err_set(err, ERR_DENIED, "forward-auth: %.100s belongs to another stack: %s",
                    auth->service,
                    source ? "a preview can use it only as production does"
-                          : "deploy this once with a token that can access both stacks");
+                          : "have it deployed once by somebody who can access both stacks");
 }
 
 int address_rights_check_hosts(struct store *store, const struct caller *caller, const char *stack,
@@ -244,7 +263,8 @@ int address_rights_check_hosts(struct store *store, const struct caller *caller,
     for (size_t i = 0; i < spec->routes_n && rv == 0 && caller_is_limited(caller); i++)
         rv = check_host(store, caller, stack, str_or_empty(spec->routes[i].host), services, n, err);
     for (size_t i = 0; i < spec->routes_n && rv == 0; i++)
-        rv = check_forward_auth(store, caller, stack, &spec->routes[i], services, n, err);
+        rv = check_former_ui(store, stack, str_or_empty(spec->routes[i].host), services, n, err)
+                 ?: check_forward_auth(store, caller, stack, &spec->routes[i], services, n, err);
     record_free_list(&service_type, services, n);
     return rv;
 }

@@ -110,7 +110,7 @@ int cluster_network_check_name(const struct caller *caller, const char *network,
 {
     if (!is_limited(caller) || !str_equal(network, CLUSTER_NETWORK))
         return 0;
-    return err_set(err, ERR_DENIED, "network " CLUSTER_NETWORK " requires a token for all stacks");
+    return err_set(err, ERR_DENIED, "network " CLUSTER_NETWORK " requires access to all stacks");
 }
 
 /* Tasks count too: they may be of an earlier revision. */
@@ -145,7 +145,7 @@ static int check_stack(struct store *store, const char *name, struct err *err)
     if (!found)
         return 0;
     return err_set(err, ERR_DENIED,
-                   "this token cannot access stack %.63s while it is in network " CLUSTER_NETWORK
+                   "you cannot access stack %.63s while it is in network " CLUSTER_NETWORK
                    ", which reaches other stacks; have an admin deploy it once more, which takes "
                    "it out of that network",
                    name);

@@ -58,6 +58,6 @@ int egress_rights_check_enter(struct store *store, const struct caller *caller, 
     return err_set(
         err, ERR_DENIED,
         "cannot enter containers of stack %.63s, because that would bypass the deployer role's "
-        "egress rule: deploy the stack with this token, or ask an admin to give it an egress rule",
+        "egress rule: deploy the stack yourself, or ask an admin to give it an egress rule",
         stack);
 }

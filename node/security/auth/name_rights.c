@@ -63,7 +63,7 @@ int name_rights_check(struct store *store, const struct caller *caller, const ch
         return check_kept(store, stack, kind, name, &owner, err);
     if (owner.kind == OWNER_NONE && !is_named_for(caller, name))
         return err_set_reason(err, ERR_DENIED, REASON_NOT_OWNER, name,
-                              "this token cannot create %s %.80s, a name that another stack may "
+                              "you cannot create %s %.80s, a name that another stack may "
                               "need; begin it with '%.63s_'",
                               word, name, stack);
     if (owner.kind == OWNER_NONE)
@@ -76,7 +76,7 @@ int name_rights_check(struct store *store, const struct caller *caller, const ch
     return err_set_reason(
         err, ERR_DENIED, REASON_NOT_OWNER, name,
         may_be_own ? "cannot tell which stack owns %s %.100s; have an admin deploy this once"
-                   : "%s %.100s does not belong to a stack that this token can "
+                   : "%s %.100s does not belong to a stack that you can "
                      "access",
         word, name);
 }

@@ -99,7 +99,7 @@ int network_rights_check_remove(struct store *store, const struct caller *caller
         return 0;
     if (owner.kind == OWNER_CLUSTER)
         return err_set(err, ERR_DENIED,
-                       "network %.110s belongs to no stack: removing it requires a token for all "
+                       "network %.110s belongs to no stack: removing it requires access to all "
                        "stacks",
                        name);
     return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NETWORK, name,

@@ -26,16 +26,15 @@ int offsite_rights_check(struct store *store, const struct caller *caller,
     size_t n;
     int rv = 0;
     if (change->jobs_n == 0)
-        return err_set(
-            err, ERR_DENIED,
-            "cannot start a backup: the request names nothing that this token can back up");
+        return err_set(err, ERR_DENIED,
+                       "cannot start a backup: the request names nothing that you can back up");
     offsite_items_list(store, &items, &n);
     for (size_t i = 0; i < change->jobs_n && rv == 0; i++) {
         const struct offsite_job_key *job = &change->jobs[i];
         if (job->kind == OFFSITE_PRUNE || job->kind == OFFSITE_DRILL)
             rv = err_set(err, ERR_DENIED, "verifying and pruning backups require the admin role");
         else if (!sees(caller, items, n, job))
-            rv = err_set(err, ERR_DENIED, "this token can back up only the volumes of its stacks");
+            rv = err_set(err, ERR_DENIED, "you can back up only the volumes of its stacks");
     }
     record_free_list(&offsite_item_type, items, n);
     return rv;
@@ -50,10 +49,11 @@ static int check_schedule(const char *name, const char *schedule, const char *de
         cron_parse(str_or_empty(schedule), &cron, &ignored) < 0 ||
         !cron_repeats_within(&cron, INTERVAL_MIN_MINUTES))
         return 0;
-    return err_set(err, ERR_DENIED,
-                   "%.100s: a token that is limited to stacks cannot schedule backups less than %d "
-                   "minutes apart",
-                   name, INTERVAL_MIN_MINUTES);
+    return err_set(
+        err, ERR_DENIED,
+        "%.100s: a deployer who is limited to stacks cannot schedule backups less than %d "
+        "minutes apart",
+        name, INTERVAL_MIN_MINUTES);
 }
 
 int offsite_rights_check_deploy(struct store *store, const struct caller *caller,

@@ -60,7 +60,7 @@ void caller_title(const struct caller *caller, char *out, size_t size)
     else if (*str_or_empty(caller->token.login_of))
         snprintf(out, size, "%s" AUTHOR_VIA "%s", caller->token.login_of, name);
     else if (*name)
-        snprintf(out, size, "%s %s", caller->token.is_user ? "user" : "token", name);
+        snprintf(out, size, "%s %s", token_noun(&caller->token), name);
     else
         snprintf(out, size, "token %lld", (long long)caller->token.id);
 }
@@ -159,9 +159,9 @@ static int find_token(struct store *store, const char *text, struct token *ret, 
     hex_encode(secret_hash, sizeof(secret_hash), hex);
     if (store_find(store, TABLE_TOKEN, hex, ret) == 0)
         return 0;
-    return err_set_reason(err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
-                          "this token is invalid or was revoked; ask an admin to create one with "
-                          "'wherry token create'");
+    return err_set_reason(
+        err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
+        "this login or token is invalid or was revoked; ask an admin for a new one");
 }
 
 /* Replace a login or an invitation by its user, and note it in @caller. False: the user is gone. */
@@ -190,10 +190,13 @@ int caller_from_token(struct store *store, const char *text, int64_t now_ms,
     if (token.is_invitation || token.is_user)
         return err_set_reason(err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
                               "this is an invitation, not a token: open its link in a browser");
+    const bool is_login = token.user_id != 0;
     if (caller_token_is_over(store, &token, now_ms) || !take_user(store, &token, &caller))
         return err_set_reason(
-            err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
-            "this token has expired; ask an admin to create a new one with 'wherry token create'");
+            err, ERR_DENIED, REASON_INVALID_TOKEN, NULL, "%s",
+            is_login ? "this login has expired; log in again, or ask an admin for an invitation"
+                     : "this token has expired; ask an admin to create a new one with 'wherry "
+                       "token create'");
     caller.secret = str_copy(text);
     caller.token = token;
     token = (struct token){0};
@@ -250,6 +253,17 @@ bool caller_is_valid(struct store *store, const struct caller *caller, int64_t n
     return same && !caller_token_is_over(store, &caller->token, now_ms);
 }
 
+int caller_explain_invalid(struct store *store, const struct caller *caller, int64_t now_ms,
+                           struct err *err)
+{
+    if (caller->login_id != 0 && has_login(store, caller, now_ms))
+        return err_set_reason(err, ERR_CONFLICT, REASON_RIGHTS_CHANGED, NULL,
+                              "your rights were changed; try again");
+    return err_set_reason(err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
+                          "the %s was revoked or has expired",
+                          caller->login_id ? "login" : "token");
+}
+
 /* --- verbs ------------------------------------------------------------------------------------ */
 
 static enum token_role role_for(const struct verb *verb)
@@ -279,13 +293,13 @@ int rights_check_verb(const struct caller *caller, const struct verb *verb, stru
     enum token_role needed = role_for(verb);
     if (caller->token.role > needed)
         return err_set(err, ERR_DENIED,
-                       "this requires the %s role, but the token has the %s role (%s)",
-                       token_role_names[needed], token_role_names[caller->token.role], verb->name);
+                       "this requires the %s role, but the %s has the %s role (%s)",
+                       token_role_names[needed], token_noun(&caller->token),
+                       token_role_names[caller->token.role], verb->name);
     if (caller->token.stacks_n > 0 && !(verb->flags & VERB_SCOPED))
-        return err_set(
-            err, ERR_DENIED,
-            "%s is a cluster-wide operation, but this token is limited to specific stacks",
-            verb->name);
+        return err_set(err, ERR_DENIED,
+                       "%s is a cluster-wide operation, but you are limited to specific stacks",
+                       verb->name);
     return 0;
 }
 
@@ -472,7 +486,7 @@ int rights_check_secrets(struct store *store, const struct caller *caller, const
         if (!sees)
             return err_set(err, ERR_DENIED,
                            "service %.63s uses secret %.100s, which does not belong to a stack "
-                           "that this token can access",
+                           "that you can access",
                            str_or_empty(service), source);
     }
     return 0;
@@ -572,7 +586,7 @@ static int check_by_hand(struct store *store, const struct caller *caller, int k
         return ERR_NOTFOUND;
     if (!of_stack && caller->token.stacks_n > 0)
         return err_set(err, ERR_DENIED,
-                       "this change is cluster-wide, but this token is limited to specific stacks");
+                       "this change is cluster-wide, but you are limited to specific stacks");
     if (kind == CHANGE_VOLUME_CREATE &&
         pair_get(volume->volume.options, volume->volume.options_n, "type"))
         return err_set(err, ERR_DENIED,
@@ -610,11 +624,18 @@ static int check_pushed(struct store *store, const struct caller *caller, int ki
 
 static int refuse_change(const struct caller *caller, int kind, struct err *err)
 {
-    return err_set(err, ERR_DENIED, "a token with the %s role cannot make the change %s",
+    return err_set(err, ERR_DENIED, "the %s role cannot make the change %s",
                    token_role_names[caller->token.role], change_name(kind));
 }
 
 /* What a deployer does to a service that is there. */
+static int check_removal(struct store *store, const struct caller *caller, const char *stack,
+                         struct err *err)
+{
+    return check_stack(caller, stack, err)
+               ?: shared_access_check_removal(store, str_or_empty(stack), err);
+}
+
 static int check_service_change(struct store *store, const struct caller *caller, int kind,
                                 const void *body, struct err *err)
 {
@@ -632,7 +653,8 @@ static int check_service_change(struct store *store, const struct caller *caller
     }
     if (kind == CHANGE_SERVICE_RETIRE) {
         const struct change_service_retire *change = body;
-        return check_service(caller, change->stack, change->service, err);
+        return check_service(caller, change->stack, change->service, err)
+                   ?: check_removal(store, caller, change->stack, err);
     }
     if (kind == CHANGE_INGRESS_PAUSE)
         return check_stack(caller, ((const struct change_ingress_pause *)body)->stack, err);
@@ -687,7 +709,7 @@ int rights_check_change(struct store *store, const struct caller *caller, int ki
     if (kind >= CHANGE_CONTENT_ADD && kind <= CHANGE_VOLUME_CREATE)
         return check_by_hand(store, caller, kind, body, err);
     if (kind == CHANGE_STACK_REMOVE)
-        return check_stack(caller, ((const struct change_stack_remove *)body)->name, err);
+        return check_removal(store, caller, ((const struct change_stack_remove *)body)->name, err);
     if (kind == CHANGE_GIT_SET || kind == CHANGE_GIT_ACT)
         return git_rights_check(store, caller, kind, body, err);
     if (kind == CHANGE_OFFSITE_REQUEST)
@@ -704,7 +726,7 @@ int rights_check_enter(struct store *store, const struct caller *caller, const s
     if (is_admin(caller))
         return 0;
     if (caller->token.role != TOKEN_DEPLOYER)
-        return err_set(err, ERR_DENIED, "a token with the %s role cannot access containers",
+        return err_set(err, ERR_DENIED, "the %s role cannot access containers",
                        token_role_names[caller->token.role]);
     if (privileged)
         return err_set(err, ERR_DENIED, "running a privileged command requires the admin role");

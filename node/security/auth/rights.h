@@ -95,6 +95,11 @@ int caller_from_invitation(struct store *store, const char *text, const char *id
  * has taken the name of one of its previews. */
 bool caller_is_valid(struct store *store, const struct caller *caller, int64_t now_ms);
 
+/* Set @err to the reason why caller_is_valid() is false, and return its code. A user who was only
+ * changed gets ERR_CONFLICT, so that its browser keeps the login. */
+int caller_explain_invalid(struct store *store, const struct caller *caller, int64_t now_ms,
+                           struct err *err);
+
 /* True when the end of @token has come, by @now_ms or by the state's time. */
 bool caller_token_is_over(struct store *store, const struct token *token, int64_t now_ms);
 

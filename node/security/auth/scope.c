@@ -99,7 +99,7 @@ static int check_value(const struct walk *w, enum field_scope scope, const char 
     case SCOPE_STACK:
         if (!*text)
             return err_set(w->err, ERR_DENIED,
-                           "this is cluster-wide, but this token is limited to specific stacks");
+                           "this is cluster-wide, but you are limited to specific stacks");
         return scope_check_name(w->caller, w->scope, text, w->err);
     case SCOPE_STACK_OR_NONE:
         return scope_check_name(w->caller, w->scope, text, w->err);

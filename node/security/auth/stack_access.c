@@ -16,6 +16,6 @@ int stack_access_check(const struct caller *caller, const char *stack, struct er
                        stack);
     for (size_t i = 0; i < caller->token.stacks_n; i++)
         buf_printf(&allowed, "%s%s", i ? ", " : "; it is limited to ", caller->token.stacks[i]);
-    return err_set(err, ERR_DENIED, "this token has no access to stack '%.63s'%s", stack,
-                   str_or_empty(allowed.data));
+    return err_set(err, ERR_DENIED, "this %s has no access to stack '%.63s'%s",
+                   token_noun(&caller->token), stack, str_or_empty(allowed.data));
 }

@@ -26,6 +26,16 @@ static bool signs_in_to_ui(struct store *store, const char *stack)
     return service && str_starts(service, stack) && service[strlen(stack)] == '.';
 }
 
+int shared_access_check_removal(struct store *store, const char *stack, struct err *err)
+{
+    if (!signs_in_to_ui(store, stack))
+        return 0;
+    return err_set(err, ERR_DENIED,
+                   "stack %.63s handles logins to the web UI, so removing it or its services "
+                   "requires the admin role",
+                   stack);
+}
+
 static bool is_guarded(struct store *store, const char *stack, const struct spec *spec)
 {
     return (!labels_say_shared(spec->labels, spec->labels_n) &&

@@ -42,6 +42,9 @@ int shared_access_check_spec(struct store *store, const char *stack, const char 
 int shared_access_check_rollback(struct store *store, const char *stack, const char *service,
                                  const struct spec *spec, struct err *err);
 
+/* Returns ERR_DENIED if @stack handles logins to the web UI, which would close without it. */
+int shared_access_check_removal(struct store *store, const char *stack, struct err *err);
+
 /* Returns ERR_DENIED if an admin-only service uses the config or secret named @base. A service is
  * admin-only if it has access to the host, or if shared_access_check_spec() refuses it. */
 int shared_access_check_content(struct store *store, enum content_kind kind, const char *base,

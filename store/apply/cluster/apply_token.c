@@ -6,7 +6,10 @@
 #include "base/digest.h"
 #include "base/reason.h"
 #include "store/apply/quota/apply_quota.h"
+#include "store/audit_trail.h"
+#include "store/level.h"
 #include "store/network/service_names.h"
+#include "store/user.h"
 
 static int check_hash(const struct bytes *hash, struct err *err)
 {
@@ -29,8 +32,7 @@ static int check_unused(struct apply *apply, const struct bytes *hash, struct er
 static int check_domains(const struct token *token, struct err *err)
 {
     if (token->domains_n > TOKEN_STACKS_MAX)
-        return err_set(err, ERR_TOOBIG, "too many domains for one token (limit %d)",
-                       TOKEN_STACKS_MAX);
+        return err_set(err, ERR_TOOBIG, "too many domains (limit %d)", TOKEN_STACKS_MAX);
     if (token->domains_n > 0 && (token->stacks_n == 0 || token->role != TOKEN_DEPLOYER))
         return err_set(err, ERR_INVALID, "--domain requires --role deployer and --stack");
     for (size_t i = 0; i < token->domains_n; i++)
@@ -41,15 +43,14 @@ static int check_domains(const struct token *token, struct err *err)
     return 0;
 }
 
-static int check_scope(const struct token *token, struct err *err)
+int apply_token_check_scope(const struct token *token, struct err *err)
 {
     if (token->stacks_n > TOKEN_STACKS_MAX)
-        return err_set(err, ERR_TOOBIG, "too many stacks for one token (limit %d)",
-                       TOKEN_STACKS_MAX);
+        return err_set(err, ERR_TOOBIG, "too many stacks (limit %d)", TOKEN_STACKS_MAX);
     if (token->stacks_n > 0 && (token->kind != TOKEN_CALL || token->role == TOKEN_ADMIN))
         return err_set(
             err, ERR_INVALID,
-            "only deployer and viewer tokens can be limited to stacks; an admin has full access");
+            "only deployers and viewers can be limited to stacks; an admin has full access");
     for (size_t i = 0; i < token->stacks_n; i++)
         if (!name_is_valid(str_or_empty(token->stacks[i])))
             return err_set(err, ERR_INVALID, "invalid stack name '%.80s'",
@@ -78,7 +79,7 @@ static int check_token(const struct token *token, struct err *err)
     if (strlen(str_or_empty(token->created_by)) > TOKEN_MAKER_MAX ||
         strlen(str_or_empty(token->login_of)) > TOKEN_MAKER_MAX)
         return err_set(err, ERR_TOOBIG, "the name of the token's creator is too long");
-    return check_scope(token, err);
+    return apply_token_check_scope(token, err);
 }
 
 /* Delete those that have expired, and see whether there is room, and nobody has @name. */
@@ -143,7 +144,17 @@ static void note(struct apply *apply, const struct token *token, int64_t id, con
     const char *role = token->kind == TOKEN_CALL ? token_role_names[token->role]
                        : token->witness          ? "witness"
                                                  : "node";
-    apply_event(apply, "token", object, "%s (%s, %s)", what, token_kind_names[token->kind], role);
+    cleanup_free char *rights = user_rights_text(token);
+    /* Older nodes have to write the same event. */
+    if (store_level(apply->store) < AUDIT_LEVEL)
+        apply_event(apply, "token", object, "%s (%s, %s)", what, token_kind_names[token->kind],
+                    role);
+    else if (str_equal(what, "made") && token->kind == TOKEN_CALL)
+        apply_event(apply, "token", object, "created with %.200s", rights);
+    else if (str_equal(what, "made"))
+        apply_event(apply, "token", object, "created to let a %s join", role);
+    else
+        apply_event(apply, "token", object, "%s", what);
     free(object);
 }
 

@@ -4,10 +4,13 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/git/apply_git.h"
+#include "store/apply/quota/apply_quota.h"
 #include "store/user.h"
 
-static int check_identity(struct apply *apply, const char *identity, struct err *err)
+static int check_identity(struct apply *apply, const struct token *user, struct err *err)
 {
+    const char *identity = str_or_empty(user->identity);
     cleanup_of(token) struct token other = {0};
     bool valid = strlen(identity) <= USER_IDENTITY_MAX;
     for (const unsigned char *c = (const unsigned char *)identity; *c; c++)
@@ -17,7 +20,8 @@ static int check_identity(struct apply *apply, const char *identity, struct err 
                        "invalid identity: expected an email address or a user name of at most %d "
                        "bytes, without spaces",
                        USER_IDENTITY_MAX);
-    if (user_find_by_identity(apply->store, identity, apply->now_ms, &other) == 0)
+    if (user_find_by_identity(apply->store, identity, apply->now_ms, &other) == 0 &&
+        other.id != user->id)
         return err_set(err, ERR_EXISTS, "user %s already has the identity %.120s", other.name,
                        identity);
     return 0;
@@ -63,10 +67,10 @@ static int create_user(struct apply *apply, const struct token *given, struct to
                        "invalid user name '%.80s': use at most 63 letters, digits, '_', '.' and "
                        "'-', and not only digits",
                        str_or_empty(user.name));
-    if (check_identity(apply, str_or_empty(user.identity), err) < 0 ||
-        apply_token_insert(apply, &user, err) < 0)
+    if (check_identity(apply, &user, err) < 0 || apply_token_insert(apply, &user, err) < 0)
         return err->code;
-    apply_event(apply, "user", user.name, "created with the %s role", token_role_names[user.role]);
+    cleanup_free char *rights = user_rights_text(&user);
+    apply_event(apply, "user", user.name, "created with %.200s", rights);
     return apply_get(apply, TABLE_TOKEN, apply->made, ret, err);
 }
 
@@ -78,7 +82,7 @@ int apply_user_invite(struct apply *apply, const struct change_user_invite *chan
     if (exists && change->is_new)
         return err_set_reason(err, ERR_EXISTS, REASON_TOKEN_EXISTS, name,
                               "user %s already exists: for a new link, leave out the options; to "
-                              "change its rights, remove it first",
+                              "change its rights, run 'wherry user set'",
                               name);
     if (!exists && !change->is_new)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_USER, name,
@@ -96,6 +100,40 @@ int apply_user_invite(struct apply *apply, const struct change_user_invite *chan
         apply_event(apply, "user", name, "invited");
     }
     apply->made = user.id;
+    return 0;
+}
+
+int apply_user_set(struct apply *apply, const struct change_user_set *change, struct err *err)
+{
+    const struct token *given = &change->user;
+    cleanup_of(token) struct token old = {0};
+    if (store_get(apply->store, TABLE_TOKEN, given->id, &old) < 0 || !old.is_user ||
+        old.modified_index != given->modified_index)
+        return err_set(err, ERR_CONFLICT, "user %.63s was modified concurrently; try again",
+                       str_or_empty(given->name));
+    struct token user = old; /* borrows */
+    user.role = given->role;
+    user.stacks = given->stacks;
+    user.stacks_n = given->stacks_n;
+    user.domains = given->domains;
+    user.domains_n = given->domains_n;
+    user.identity = given->identity;
+    if (record_equal(&token_type, &user, &old))
+        return 0;
+    if (apply_token_check_scope(&user, err) < 0 || check_identity(apply, &user, err) < 0 ||
+        quota_follow_token(apply, &user, err) < 0)
+        return err->code;
+    apply_put(apply, TABLE_TOKEN, &user);
+    git_restart_deploys_of(apply, user.id);
+    const char *identity = str_or_empty(user.identity);
+    if (*identity) /* a link would get around the second factor */
+        keep_newest(apply, user.id, true, 0);
+    cleanup_free char *rights = user_rights_text(&user), *before = user_rights_text(&old);
+    if (!str_equal(rights, before))
+        apply_event(apply, "user", user.name, "now has %.200s", rights);
+    if (!str_equal(identity, str_or_empty(old.identity)))
+        apply_event(apply, "user", user.name, "now logs in %s%.200s",
+                    *identity ? "as " : "with links", identity);
     return 0;
 }
 
@@ -135,4 +173,15 @@ int apply_user_logout(struct apply *apply, const struct change_user_logout *chan
     apply_delete(apply, TABLE_TOKEN, login.id);
     apply_event(apply, "user", user.name, "logged out from %s", str_or_empty(login.created_by));
     return 0;
+}
+
+void apply_users_log_out(struct apply *apply)
+{
+    struct token *tokens;
+    size_t n;
+    store_list(apply->store, TABLE_TOKEN, BY_NONE, 0, &tokens, &n);
+    for (size_t i = 0; i < n; i++)
+        if (tokens[i].user_id != 0)
+            apply_delete(apply, TABLE_TOKEN, tokens[i].id);
+    record_free_list(&token_type, tokens, n);
 }

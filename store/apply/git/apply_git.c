@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/audit_trail.h"
 #include "store/git/git_state.h"
 #include "store/git/git_tag_order.h"
 #include "store/level.h"
@@ -132,6 +133,45 @@ static void restart_stacks(struct apply *apply, const struct change_git_set *cha
     record_free_list(&git_stack_type, rows, n);
 }
 
+void git_restart_deploys_of(struct apply *apply, int64_t owner_id)
+{
+    struct git_stack *rows;
+    size_t n;
+    store_list(apply->store, TABLE_GIT_STACK, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(git_source) struct git_source source = {0};
+        if (rows[i].state != GIT_DEPLOYING || rows[i].applied ||
+            store_find(apply->store, TABLE_GIT_SOURCE, rows[i].source, &source) < 0 ||
+            source.owner_id != owner_id)
+            continue;
+        git_stack_enter(apply, &rows[i], GIT_PENDING);
+        apply_put(apply, TABLE_GIT_STACK, &rows[i]);
+    }
+    record_free_list(&git_stack_type, rows, n);
+}
+
+static void note_set(struct apply *apply, const struct change_git_set *change,
+                     const struct git_source *old)
+{
+    const struct git_source *new = &change->source;
+    cleanup_free char *rights = git_source_rights(new);
+    const char *whose = new->owner_id ? rights : "an admin";
+    if (store_level(apply->store) < AUDIT_LEVEL) /* older nodes have to write the same event */
+        apply_event(apply, "stack", new->name, "git source %s", old->id ? "changed" : "added");
+    else if (!old->id)
+        apply_event(apply, "stack", new->name, "git source added, with the rights of %s", whose);
+    else if (new->owner_id != old->owner_id)
+        apply_event(apply, "stack", new->name, "git source changed, and now has the rights of %s",
+                    whose);
+    else if (change->new_webhook_secret)
+        apply_event(apply, "stack", new->name, "webhook secret %s",
+                    old->has_webhook ? "replaced" : "created");
+    else if (old->has_webhook && !new->has_webhook)
+        apply_event(apply, "stack", new->name, "webhook secret removed");
+    else
+        apply_event(apply, "stack", new->name, "git source changed");
+}
+
 int apply_git_set(struct apply *apply, const struct change_git_set *change, struct err *err)
 {
     const struct git_source *given = &change->source;
@@ -163,7 +203,7 @@ int apply_git_set(struct apply *apply, const struct change_git_set *change, stru
                                       .source = row.name,
                                       .since_ms = apply->now_ms,
                                       .adopt = change->adopt});
-    apply_event(apply, "stack", row.name, "git source %s", old.id ? "changed" : "added");
+    note_set(apply, change, &old);
     return 0;
 }
 

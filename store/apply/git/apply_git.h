@@ -20,6 +20,10 @@ int git_on_deploy(struct apply *apply, const struct change_stack_deploy *change,
 /* Pause all git sources. Call this when a saved state is restored as a new cluster. */
 void git_sources_refound(struct apply *apply);
 
+/* Start the running deploys again that have the rights of the token @owner_id, which have changed.
+ */
+void git_restart_deploys_of(struct apply *apply, int64_t owner_id);
+
 /* Set the state of @row to @state, and delete the temporary token of its running deploy. The caller
  * writes the row. */
 void git_stack_enter(struct apply *apply, struct git_stack *row, enum git_state state);

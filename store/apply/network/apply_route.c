@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Routes in the state: who owns a host name, weights, paused sites, the settings of the ingress. */
 #include "store/apply/apply.h"
+#include "store/apply/cluster/apply_token.h"
 #include "store/apply/network/route_weights.h"
 #include "store/network/forward_auth.h"
 #include "store/network/route.h"
@@ -11,6 +12,7 @@
 
 enum {
     SEARCHES_MAX = 16,
+    FORMER_UI_HOSTS_MAX = 64,
 };
 
 /* --- what the state has ---------------------------------------------------------------------- */
@@ -184,22 +186,47 @@ static int check_ui(struct apply *apply, const struct route_spec *site, struct e
     return rv;
 }
 
+/* Add the present name of the web UI to its former ones, and take its next name @host out. */
+static void remember_host(struct cluster *cluster, const char *host)
+{
+    size_t kept = 0;
+    if (*str_or_empty(cluster->ui.host))
+        LIST_ADD(cluster->former_ui_hosts) = steal(&cluster->ui.host);
+    for (size_t i = 0; i < cluster->former_ui_hosts_n; i++) {
+        char *former = cluster->former_ui_hosts[i];
+        if (str_equal(former, host) || cluster->former_ui_hosts_n - i > FORMER_UI_HOSTS_MAX)
+            free(former);
+        else
+            cluster->former_ui_hosts[kept++] = former;
+    }
+    cluster->former_ui_hosts_n = kept;
+}
+
 int apply_ui_set(struct apply *apply, const struct change_ui_set *change, struct err *err)
 {
     const struct route_spec *site = &change->site;
-    const bool publishes = *str_or_empty(site->host);
+    const char *host = str_or_empty(site->host);
     cleanup_of(cluster) struct cluster old = {0};
     if (apply_get(apply, TABLE_CLUSTER, 1, &old, err) < 0 ||
-        (publishes && check_ui(apply, site, err) < 0))
+        (*host && check_ui(apply, site, err) < 0))
         return err->code;
+    if (!*host && !*str_or_empty(old.ui.host))
+        return 0;
+    const bool logs_out = ui_site_strands_logins(apply->store, host);
+    const char *logins = logs_out ? "; all users were logged out" : "";
+    if (logs_out)
+        apply_users_log_out(apply);
+    remember_host(&old, host);
     struct cluster cluster = old; /* borrowed */
-    cluster.ui = publishes ? *site : (struct route_spec){0};
+    cluster.ui = *host ? *site
+                       : (struct route_spec){.rules.forward_auth.service =
+                                                 old.ui.rules.forward_auth.service};
     apply_put(apply, TABLE_CLUSTER, &cluster);
-    if (publishes)
-        apply_event(apply, "cluster", cluster.uuid, "web UI published at %s, %s single sign-on",
-                    site->host, forward_auth_is_on(site) ? "with" : "without");
+    if (*host)
+        apply_event(apply, "cluster", cluster.uuid, "web UI published at %s, %s single sign-on%s",
+                    host, forward_auth_is_on(site) ? "with" : "without", logins);
     else
-        apply_event(apply, "cluster", cluster.uuid, "web UI unpublished");
+        apply_event(apply, "cluster", cluster.uuid, "web UI unpublished%s", logins);
     return 0;
 }
 

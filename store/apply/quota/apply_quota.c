@@ -101,6 +101,11 @@ static int cover_token(struct apply *apply, struct stack_quota *quota, struct er
         rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TOKEN, quota->name,
                             "no such token: %.64s (see the names in 'wherry token ls')",
                             quota->name);
+    else if (tokens[i].stacks_n == 0 && tokens[i].is_user)
+        rv = err_set(err, ERR_INVALID,
+                     "user %s is not limited to stacks, so it cannot have a quota; first run "
+                     "'wherry user set --stack STACK %s'",
+                     quota->name, quota->name);
     else if (tokens[i].stacks_n == 0)
         rv = err_set(err, ERR_INVALID,
                      "token %s is not limited to stacks, so it cannot have a quota; create a token "
@@ -140,10 +145,10 @@ int quota_follow_token(struct apply *apply, const struct token *token, struct er
         return 0;
     if (token->stacks_n == 0)
         return err_set(err, ERR_INVALID,
-                       "token %s has a quota, so it must be limited to stacks: add --stack, or "
+                       "%s %s has a quota, so it must be limited to stacks: add --stack, or "
                        "first run 'wherry cluster "
                        "quota rm --token %s'",
-                       quota.name, quota.name);
+                       token_noun(token), quota.name, quota.name);
     if (add_token_stacks(apply, &quota, token, err) < 0)
         return err->code;
     apply_put(apply, TABLE_STACK_QUOTA, &quota);

@@ -197,7 +197,7 @@ mistakes 4 <<'TABLE'
 init twice                       | a# wherry init                            | 4 | is already part of cluster*to add another node, get a join token with 'wherry token'
 join from within                 | a# wherry join $PREFIX.2 --token $join    | 4 | is already part of cluster*run 'wherry node leave' first
 login with a token for joining   | laptop$ wherry login $PREFIX.1 --token $join | 6 | a join token, not an API token*'wherry token create'
-login with an expired token      | laptop$ wherry login $PREFIX.1 --token $gone | 6 | was revoked; ask an admin to create one with 'wherry token create'
+login with an expired token      | laptop$ wherry login $PREFIX.1 --token $gone | 6 | was revoked; ask an admin for a new one
 a viewer who changes something   | laptop$ wherry scale app.web=2            | 6 | requires the deployer role, but the token has the viewer role
 a slip in a context              | laptop$ wherry context use hmoe           | 3 | no such context: hmoe (did you mean 'home'?)
 Docker's template                | a# wherry ps --format '{{.Names}}'        | 2 | write fields as {name}

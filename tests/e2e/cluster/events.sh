@@ -22,7 +22,7 @@ as_ci() { in_host 3 curl -sS -m 60 -H "Authorization: Bearer $ci" -H 'Content-Ty
 deploy_commit() { as_ci stack.deploy '{"name": "api", "project": "ci", "commit": "'"$1"'", "services": [{"name": "web", "spec": {"image": "demo/busybox:1", "pull_policy": "never", "replicas": 0}}]}'; }
 docker_api() { curl -fsS -m 60 --unix-socket "$LAB_RUN/$1/docker.sock" -H 'Content-Type: application/json' -d "$3" "http://docker$2"; }
 test_case "a local command names its user" by "stack shop deployed, revision 1 <$root n1>"
-test_case "also through another node" by "token ci made .* <$root n2>"
+test_case "also through another node" by "token ci created .* <$root n2>"
 test_case "a join names its token" by 'node n3 joined .* <token [0-9]+>'
 test_case "routine work names nobody" by 'task shop.web.1 assigned to n[123] <>'
 test_case "an invalid commit is refused" grep 'invalid commit' <(deploy_commit main)

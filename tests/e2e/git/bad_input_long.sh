@@ -182,6 +182,6 @@ undo >/dev/null
 w 1 token rm ci >/dev/null
 site shop v4 && push shop
 test_case "a revoked token stops the source" refused "token ci, which was revoked"
-test_case "an admin starts it again" w 1 git set shop
+test_case "an admin starts it again" w 1 git set shop --as :cluster
 test_case "the commit arrives" serves shop.test v4
 finish

@@ -25,6 +25,7 @@ YAML
 # --- publishing -----------------------------------------------------------------------------------
 
 test_case "nothing is served until it is published" exits 7 ask 1 $UI/
+test_case "unpublishing it says so, and records nothing" eval "shows 'not published' w 1 ui unpublish && lacks unpublished w 1 cluster events"
 test_case "an invitation would lead nowhere" says "wherry ui publish" w 1 user invite --role viewer ann
 test_case "a wildcard is refused" says "not a wildcard" w 1 ui publish '*.example.test'
 test_case "so is an invalid name" says "host" w 1 ui publish "a b'c.test"
@@ -45,7 +46,10 @@ test_case "no stack takes its name" says "address of the web UI" w 1 deploy -f "
 # --- invitations and logins -----------------------------------------------------------------------
 
 test_case "a new user needs a role" says "add --role" w 1 user invite ann
-invitation=$(invite --role deployer --stack blog ann)
+invite --role deployer --stack blog ann >/dev/null
+test_case "a new invitation says that it replaces the earlier one" shows "replaces the earlier" w 1 user invite ann
+invitation=$(invite ann 2>/dev/null)
+test_case "checking one does not use it up" outputs '""' eval "ask 1 $UI/v1/page.login -d '{\"dry_run\": true}' -H 'Authorization: Bearer $invitation' | jq .token"
 test_case "an invitation is no token" shows "this is an invitation" call 1 "$invitation" cluster.status
 login=$(log_in 2 "$invitation")
 test_case "it works only once" shows "already used" call 1 "$invitation" page.login
@@ -60,6 +64,8 @@ test_case "the user neither sees the web UI's site" lacks "ui.example" as "$logi
 test_case "nor covers it with a wildcard" says "overlaps" as "$login" deploy -f "$(site blog '*.example.test')"
 test_case "the web UI does not take a stack's name" says "in use by stack blog" w 1 ui publish blog.example.test
 test_case "a user can have a quota" w 1 cluster quota set --token ann memory=1g
+test_case "which names it as a user" prints "user ann" w 1 cluster quota ls
+test_case "refusals do not speak of a token" has_but_lacks "the user has the deployer role" token call 1 "$login" user.list
 test_case "another site's page cannot call" shows cross-site call 1 "$login" cluster.session -H 'Sec-Fetch-Site: same-site'
 test_case "nor log a visitor in with a link of its own" shows "only at its own address" \
     ask 1 $UI/page/login -d '{}' -H "Authorization: Bearer $(as "$login" ui -q | sed 's|.*/||')"
@@ -80,6 +86,29 @@ test_case "and leaves the other" prints '"ann"' call 2 "$login" cluster.session
 test_case "a login outlasts a restart of the daemon" eval "daemon_stop 1 && daemon_start 1 && soon prints '\"ann\"' call 1 $login cluster.session"
 test_case "and an ingress that logs to syslog" eval "w 1 ingress set --access-log syslog && soon grep -q unix@jail/ui $LAB_RUN/1/ingress/haproxy.cfg &&
     soon prints '\"ann\"' call 1 $login cluster.session"
+
+# --- changing and removing a user -----------------------------------------------------------------
+
+changed_while_waiting() {
+    call 2 "$login" 'cluster.wait?after=1000000&wait_ms=50000' >"$LAB_RUN/waited" &
+    sleep 1
+    w 1 user set --stack blog --stack wiki ann && wait $! && grep rights_changed "$LAB_RUN/waited"
+}
+test_case "changing a user ends its calls" changed_while_waiting
+test_case "and its login has the new rights" outputs '["blog","wiki"]' eval "call 2 $login cluster.session | jq -c .stacks"
+test_case "its quota cannot be shed that way" says "user ann has a quota" w 1 user set --role admin ann
+test_case "an admin has no stacks" says "an admin has full access" w 1 user set --role admin --stack blog ann
+test_case "a user cannot change itself" says "requires the admin role" as "$login" user set --all-stacks ann
+as "$login" git add -d wiki https://127.0.0.1:1/wiki >/dev/null
+test_case "a deployer for all stacks does not widen a git source's rights unawares" \
+    says "rights of user ann, and you have more" as "$(w 1 token create -q --role deployer)" git set -d wiki
+w 1 git rm wiki >/dev/null
+boss=$(log_in 1 "$(invite --role admin boss)")
+as "$boss" token create -q --role admin spare >/dev/null && as "$boss" user invite --role viewer pal >/dev/null
+test_case "an admin removes itself" eval "ask 1 $UI/v1/user.remove -d '{\"name\": \"boss\"}' -H 'Authorization: Bearer $boss' >$LAB_RUN/removed"
+test_case "and hears what it has left behind" prints "created token spare.*created user pal.*invitation of user pal" cat "$LAB_RUN/removed"
+test_case "a removed user is not told to get a token" has_but_lacks revoked "token create" call 1 "$boss" cluster.session
+test_case "the audit trail has plain words" prints "spare +created with the admin role" w 1 cluster events
 test_case "a user logs out" eval "call 1 $login page.logout && shows revoked call 1 $login cluster.session"
 
 # --- single sign-on -------------------------------------------------------------------------------
@@ -95,6 +124,7 @@ forged=(-H 'Wherry-Identity: ann' -H 'Remote-User: ann')
 deployer=$(w 1 token create -q --role deployer)
 test_case "an identity needs single sign-on" says "forward-auth" w 1 user invite --role viewer --identity ann bob
 test_case "a client cannot claim one" answers '"identity": ""' 1 $UI/page/identity -d '{}' "${forged[@]}"
+test_case "an auth service must exist" says "no such service: auth.check" w 1 ui publish --forward-auth auth.check --provider authelia ui.example.test
 test_case "an auth service is deployed" w 1 deploy -f "$auth"
 test_case "single sign-on is turned on" w 1 ui publish --forward-auth auth.check --provider authelia --port 80 ui.example.test
 test_case "which keeps a token out, and does not show it to the auth service" \
@@ -114,6 +144,12 @@ test_case "no link gets around it" says "needs no link" w 1 user invite bob
 test_case "a deployer cannot add to the auth service's stack" says "handles logins to the web UI" as "$deployer" deploy -f "$(site auth more.test)"
 test_case "nor use it for a site, which would get its cookies" says "handles logins to the web UI" \
     as "$deployer" deploy -f "$(site shop shop.test ', forward-auth: {service: auth.check, provider: authelia}')"
+test_case "nor remove it" says "handles logins to the web UI" as "$deployer" rm auth.check
+test_case "a user moves to single sign-on" w 1 user set --identity Pal@Example.org pal
+test_case "an email address is the same in any case" says "pal already has the identity" w 1 user set --identity pal@example.org ann
+test_case "unpublishing does not turn it off unnoticed" eval "w 1 ui unpublish && says 'had single sign-on at auth.check' w 1 ui publish ui.example.test"
+w 1 ui publish --forward-auth auth.check --provider authelia --port 80 ui.example.test >/dev/null
+test_case "removing the auth service warns" shows "web UI at $UI is now closed" w 1 rm --detach auth
 test_case "it stays when the web UI is published again" prints "sign in at auth.check" w 1 ui publish ui.example.test
 test_case "until it is turned off" eval "w 1 ui publish --no-forward-auth ui.example.test && soon status_is 200 1 $UI/readyz"
 test_case "then the header counts no more" answers '"identity": ""' 1 $UI/page/identity -d '{}' "${forged[@]}"
@@ -124,6 +160,17 @@ login=$(log_in 1 "$(invite ann)")
 statuses() { ask 1 "$UI/v1/cluster.session?stale=[1-400]" "$@" -w '\nstatus %{http_code}\n' | sed -n 's/^status //p' | sort -u | xargs; }
 test_case "requests without a login are limited" prints 429 statuses -X PUT
 test_case "those with one are not" outputs 200 statuses -H "Authorization: Bearer $login"
+test_case "a new name logs all users out, and says so" shows "logins and invitations were revoked" w 1 ui publish panel.example.test
+test_case "their logins are revoked" shows revoked as "$login" ls
+test_case "a deployer cannot have the old name" says "former address of the web UI" as "$deployer" deploy -f "$(site thief ui.example.test)"
+test_case "nor a wildcard for it" says "former address of the web UI" as "$deployer" deploy -f "$(site thief '*.example.test')"
+w 1 ui publish ui.example.test >/dev/null 2>&1
+test_case "an admin can have such a name" w 1 deploy -f "$(site blog panel.example.test)"
+test_case "and that stack keeps it" as "$deployer" deploy -f "$(site blog panel.example.test ', path: /a')"
+login=$(log_in 1 "$(invite ann)")
 test_case "removing a user revokes its logins" eval "w 1 user rm ann bob && soon shows revoked call 2 $login cluster.session"
 test_case "it is unpublished" eval "w 1 ui unpublish && soon status_is 404 1 http://ui.example.test/ && exits 1 test -e $LAB_RUN/1/ingress/jail/ui"
+test_case "its name stays reserved" says "former address of the web UI" as "$deployer" deploy -f "$(site thief ui.example.test)"
+w 1 ui publish ui.example.test >/dev/null && w 1 deploy -f "$(site all '*.example.test')" >/dev/null && invite --role viewer eve >/dev/null
+test_case "a wildcard that would inherit the name gets no valid login" shows "were revoked" w 1 ui unpublish
 finish

@@ -289,3 +289,31 @@ STAGED_RUN(rm_says_that_git_will_deploy_the_stack_again)
     expect(!lines(succeeds(N1, "rm other"), "git"));
     expect(lines(succeeds(N1, "rm app"), "next commit deploys it again.*'wherry git rm app'"));
 }
+
+STAGED_RUN(git_source_gets_more_rights_only_by_name)
+{
+    add_source("");
+    succeeds(N1, "ui publish ui.test");
+    succeeds(N1, "user invite --role deployer --stack app ann");
+    succeeds(N1, "git set app --as ann");
+    succeeds(N1, "git set app --interval 21s");
+    expect(lines(succeeds(N1, "git ls"), "user ann"));
+    expect(lines(succeeds(N1, "git webhook app"), "Secret"));
+    expect(
+        lines(succeeds(N1, "ui publish panel.test"), "https://panel.test/hooks/git/NAME for: app"));
+
+    expect(lines(succeeds(N1, "user set --role viewer ann"), "git source app no longer deploys"));
+    expect(lines(exits(2, N1, "git set app"), "--as NAME"));
+    push("", "");
+    pass_time(CALM_MS);
+    expect(next_running("web", NULL)->does.release == 1);
+    succeeds(N1, "user set --role deployer ann");
+    within(90, serving("web") == 1 && next_running("web", NULL)->does.release == 2);
+
+    expect(lines(succeeds(N1, "user rm ann"), "git source app no longer deploys"));
+    expect(lines(exits(1, N1, "status"), "wherry git set app --as NAME"));
+    expect(lines(exits(2, N1, "git set app"), "--as NAME"));
+    succeeds(N1, "git set app --as :cluster");
+    expect(lines(succeeds(N1, "cluster events"), "now has the rights of an admin"));
+    expect(lines(succeeds(N1, "cluster events"), "webhook secret created"));
+}

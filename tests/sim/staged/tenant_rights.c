@@ -194,10 +194,10 @@ STAGED_RUN(tenant_leaves_subnets_to_others)
 {
     static const char large[] = WEB("", "networks: {default: " SUBNET("172.16.0.0/12") "}");
     begin(1);
-    expect(lines(deploys(DENIED, large), "too large for this token"));
+    expect(lines(deploys(DENIED, large), "too large for a limited deployer"));
     expect(lines(deploys(DENIED, WEB("networks: [a]", "networks: {a: {enable_ipv6: true, ipam: "
                                                       "{config: [{subnet: 'fd00::/16'}]}}}")),
-                 "too large for this token"));
+                 "too large for a limited deployer"));
     deploys(0, WEB("networks: [a, b]",
                    "networks: {a: " SUBNET("10.1.0.0/16") ", b: " SUBNET("10.2.0.0/16") "}"));
     deploys(DENIED, WEB("networks: [c]", "networks: {c: " SUBNET("10.3.0.0/24") "}"));

@@ -122,13 +122,20 @@ export function Login() {
 /** `[, kind, secret]` if the address is a link that logs in. */
 export const linkInAddress = () => location.hash.match(/^#\/(login|invite)\/([\w-]+)/);
 
+const isUsedUp = (token) =>
+  call("page.login", { dry_run: true }, { token }).then(
+    () => false,
+    (error) => error.reason === "invalid_token",
+  );
+
 async function tryToLogIn() {
   const [, kind, secret] = linkInAddress() ?? [];
   if (kind) history.replaceState(null, "", "#/");
   // Only the ingress has single sign-on, and it has only HTTPS.
   if (location.protocol === "https:") ({ identity } = await post("page/identity", {}, { token: await findToken() }));
-  if (kind === "invite") return (invitation = secret);
-  const token = kind ? (await post("page/login", {}, { token: secret })).token : await findToken();
+  // People come back by the link in their mail, long after they have accepted it.
+  if (kind === "invite" && !((await findToken()) && (await isUsedUp(secret)))) return (invitation = secret);
+  const token = kind === "login" ? (await post("page/login", {}, { token: secret })).token : await findToken();
   if (token) sessionStorage.token = token;
   if (token) await logIn(token);
   else if (identity && !sessionStorage.loggedOut) await signOn();

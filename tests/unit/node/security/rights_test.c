@@ -80,6 +80,7 @@ static const struct {
     {"user.invite", "nnnn"},
     {"user.list", "nnnn"},
     {"user.logout", "nnnn"},
+    {"user.set", "nnnn"},
     {"user.remove", "nnnn"},
     {"quota.set", "nnnn"},
     {"quota.list", "yyyy"},
