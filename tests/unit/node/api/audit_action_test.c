@@ -22,7 +22,7 @@ static const struct {
      " ingress.weight site.renew registry.set registry.remove content.set content.remove"
      " age.create network.create network.remove egress.set egress.remove path.home dns.set"
      " dns.remove container.act volume.home volume.move volume.replace volume.promote"
-     " user.invite user.logout user.set user.remove page.publish stack.cancel "},
+     " user.invite user.logout user.set user.remove page.publish "},
     {"it deploys by further calls with its caller's token", " compose.start "},
     {"there is no trail yet; the join token that it creates or uses is recorded",
      " cluster.init cluster.join cluster.restore offsite.cluster_restore "},
