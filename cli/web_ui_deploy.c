@@ -105,7 +105,7 @@ static struct arg_texts list_manifests(const struct pasted_request *r)
     return files;
 }
 
-/* Give the page the specs to compare. Mistakes in the file are left for the command to report. */
+/* Tell the caller what was read. Mistakes in the file are left for the command to report. */
 static int tell_project(const char *stack, const struct arg_texts *manifests, struct err *err)
 {
     cleanup_buf struct buf json = BUF_INIT;
@@ -188,6 +188,7 @@ static int run_update(struct cli *cli, const struct pasted_order *order, struct 
 {
     struct program program = *cli->program;
     program.planned_index = order->request.planned_index;
+    program.review_fd = PASTED_REVIEW_FD;
     if (stored_update_new(order, &program.update, err) < 0)
         return err->code;
     cli->exit_status = run_command(&program, order, order->request.stack, &(struct arg_texts){0});
@@ -222,6 +223,7 @@ static int run_pasted(struct cli *cli, const void *options, int words_n, char **
     if (!listed)
         encode_source(r, &source);
     program.planned_index = r->planned_index;
+    program.review_fd = PASTED_REVIEW_FD;
     program.source = (struct bytes){(unsigned char *)source.data, source.len};
     cli->exit_status = run_command(&program, &order, stack, &manifests);
     return 0;

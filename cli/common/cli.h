@@ -110,6 +110,7 @@ struct program {
     struct bytes source; /* for deploy_request.source, when `wherry pasted` runs the command */
     struct stored_update *update; /* … or what it deploys instead of the files that are here */
     int64_t planned_index;        /* … and for deploy_request.planned_index */
+    int review_fd;                /* … and where a plan writes its whole reply; 0: nowhere */
 };
 
 struct cli {

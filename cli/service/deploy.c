@@ -99,6 +99,13 @@ static void print_warnings(char *const *warnings, size_t n, const struct plan_re
             cli_warn("%s", warnings[i]);
 }
 
+static void write_review(int fd, const struct plan_reply *plan)
+{
+    cleanup_buf struct buf json = BUF_INIT;
+    record_json(&plan_reply_type, plan, -1, &json);
+    dprintf(fd, "%s", json.data);
+}
+
 static int run_plan(struct cli *cli, const void *options, int words_n, char **words,
                     struct err *err)
 {
@@ -150,6 +157,8 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
         return rv;
     local_mounts_add_notes(&plan, &mounts);
     project_build_report(&images, &plan);
+    if (cli->program->review_fd)
+        write_review(cli->program->review_fd, &plan);
     deploy_findings_add_items(&plan);
     if (cli->json)
         cli_print_json(cli, &plan_item_type, plan.items, plan.items_n);

@@ -469,6 +469,14 @@ struct plan_item {
     char *reason;       /* of the actions "data" and "dangerous", which are findings */
 } RECORD(plan_item);
 
+/* A line that a service's Compose settings gain or lose. Passwords in it are masked. */
+struct setting_change {
+    char *object; /* "app.web" */
+    bool is_added;
+    char *key; /* these two as in struct service_setting */
+    char *value;
+} RECORD(setting_change);
+
 struct plan_reply {
     bool changes; /* false: a deploy would do nothing */
     struct plan_item *items;
@@ -481,6 +489,8 @@ struct plan_reply {
     int64_t restores; /* the deploy that a rollback returns to; 0: only some services go back */
     /* What a deploy has to back up first, or what a rollback with data restores. */
     struct deploy_backup backup;
+    struct setting_change *settings; /* a brief plan of a deploy has none */
+    size_t settings_n;
 } RECORD(plan_reply);
 
 /* One deploy in the history of a stack. */
@@ -536,7 +546,7 @@ struct service_info {
     int64_t created_ms;
     int64_t updated_ms;
     /* As in the worst finding of `wherry status` about it. Without one, only @condition is set. */
-    char *condition; /* the word to show: @state, or "failing", "degraded", "rolled back" */
+    char *condition; /* to show: @state, or "failing", "degraded", "rolled back", "complete" */
     char *problem;
     char *advice;
     char *reason;

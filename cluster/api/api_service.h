@@ -56,6 +56,13 @@ struct task_move_request {
     bool live; /* with its memory */
 } RECORD(task_move_request);
 
+/* One line of a service in the words of a Compose file. A list has a line for each item. */
+struct service_setting {
+    char *key; /* "deploy.resources.limits.memory" */
+    char *value;
+    char *masked; /* @value without its passwords; "": none was recognized */
+} RECORD(service_setting);
+
 struct revision_info {
     int64_t revision;
     bool current;
@@ -69,6 +76,8 @@ struct revision_info {
     struct spec spec;
     bool unfinished; /* its rollout has not ended, or had not when it was replaced */
     bool completed;  /* all of its tasks had completed when it was replaced */
+    struct service_setting *settings; /* @spec as a Compose file would say it, without defaults */
+    size_t settings_n;
 } RECORD(revision_info);
 
 /* The newest last. */

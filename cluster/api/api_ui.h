@@ -103,6 +103,7 @@ struct pasted_progress {
     char *project;  /* JSON: the stack's name and services as they were read; "": unreadable */
     char *plan;     /* JSON: as `wherry plan --json` */
     int64_t index;  /* of the state when the job began */
+    char *review;   /* JSON: the whole struct plan_reply, with its findings and settings */
 } RECORD(pasted_progress);
 
 /* The daemon's request to the child process that runs the job. It is not part of the API. */
@@ -119,6 +120,7 @@ enum {
     PASTED_ORDER_FD = 3, /* the child reads its struct pasted_order here */
     PASTED_PROJECT_FD,   /* the child writes pasted_progress.project here */
     PASTED_PLAN_FD,      /* the child writes pasted_progress.plan here */
+    PASTED_REVIEW_FD,    /* the child writes pasted_progress.review here */
 };
 
 #endif

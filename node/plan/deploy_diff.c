@@ -2,6 +2,7 @@
 #include "node/plan/deploy_diff.h"
 
 #include "base/base.h"
+#include "node/plan/compose_settings.h"
 #include "node/plan/stackplan.h"
 
 /* Takes @object. */
@@ -43,6 +44,11 @@ static void diff_service(const char *stack, const struct recorded_service *from,
                    from_replicas, to->replicas);
     if (to->withdrawn && !from->withdrawn)
         buf_printf(&detail, "%swithdrawn", detail.len > 0 ? ", " : "");
+    if (differs) {
+        struct spec alike = to->spec; /* borrows */
+        alike.replicas = from->spec.replicas;
+        compose_settings_diff(stack, to->name, &from->spec, &alike, plan);
+    }
     if (detail.len > 0)
         add_difference(plan, differs || from_replicas == to->replicas ? "update" : "scale",
                        str_printf("%s.%s", stack, to->name), detail.data);
@@ -75,14 +81,16 @@ static void diff_records(const struct deploy_record *from, const struct deploy_r
     for (size_t i = 0; i < to->services_n; i++) {
         const struct recorded_service *is = &to->services[i];
         const struct recorded_service *was = deploy_record_find(from, is->name);
-        if (!was || (is_own && was->removed))
+        if (!was || (is_own && was->removed)) {
             add_difference(plan, "create", str_printf("%s.%s", to->stack, is->name),
                            is->spec.image);
-        else if (!is_own)
+            compose_settings_diff(to->stack, is->name, NULL, &is->spec, plan);
+        } else if (!is_own) {
             diff_service(to->stack, was, is, was->replicas, plan);
-        else if (is->is_changed || is->withdrawn != was->withdrawn)
+        } else if (is->is_changed || is->withdrawn != was->withdrawn) {
             diff_service(to->stack, was, is, is->is_changed ? was->spec.replicas : is->replicas,
                          plan);
+        }
     }
     if (!from)
         return;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * deploy_diff - say how two recorded deploys of a stack differ, in the items of a plan: "create",
- * "update", "scale" and "remove". Variables are named, but their values stay hidden. Pure.
+ * "update", "scale" and "remove". The items only name variables, and the plan's settings mask
+ * their passwords. Pure.
  */
 #ifndef WHERRY_NODE_PLAN_DEPLOY_DIFF_H
 #define WHERRY_NODE_PLAN_DEPLOY_DIFF_H

@@ -5,6 +5,7 @@
 #include "base/reason.h"
 #include "base/text/helm_generated_secrets.h"
 #include "node/plan/dangerous_changes.h"
+#include "node/plan/mask_passwords.h"
 #include "node/plan/node_facts_for_plan.h"
 #include "store/secret/secret_variable.h"
 
@@ -41,23 +42,9 @@ static bool has_variable(const struct spec *spec, const struct spec *other, vari
     return name != NULL;
 }
 
-/* True for "scheme://user:password@host". */
-static bool has_url_password(const char *value)
-{
-    const char *scheme_end = strstr(str_or_empty(value), "://");
-    const char *user = scheme_end ? scheme_end + strlen("://") : "";
-    const char *colon = user + strcspn(user, ":@/");
-    return *colon == ':' && colon[1] != '@' && colon[strcspn(colon, "@/")] == '@';
-}
-
-/* ALLOW_EMPTY_PASSWORD=yes is only a switch. */
 static bool is_credential(const struct compared_variable *v)
 {
-    static const char *const switches[] = {"true", "false", "yes", "no", "on", "off", "0", "1"};
-    for (size_t i = 0; i < ARRAY_SIZE(switches); i++)
-        if (strcasecmp(v->value, switches[i]) == 0)
-            return false;
-    return key_names_credential(v->name) || has_url_password(v->value);
+    return variable_is_credential(v->name, v->value);
 }
 
 static bool is_lacking(const struct compared_variable *v)

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/time/clock.h"
+#include "node/plan/compose_settings.h"
 #include "node/plan/dangerous_changes.h"
 #include "node/plan/describe_idle_sleep.h"
 #include "node/plan/foresee.h"
@@ -67,7 +68,7 @@ static void describe_mounts(const struct spec *a, const struct spec *b, struct b
             buf_printf(out, "%sfiles at %s", out->len ? ", " : "", mount.target);
     }
     if (other)
-        add_name(out, "mounts");
+        add_name(out, "volumes");
 }
 
 /* The names of the variables that differ, as they are found. */
@@ -135,6 +136,12 @@ static void describe_secrets(const struct spec *a, const struct spec *b, struct 
     put_changed("secrets", &names, out);
 }
 
+static const char *name_in_compose(const struct field *f)
+{
+    const char *key = compose_settings_key(f->name);
+    return f->type == &job_spec_type || !*str_or_empty(key) ? f->name : key;
+}
+
 /* Names of the fields in which two records differ, "image, environment"; of the options of a
  * container each by its own. */
 static void differences(const struct record_type *type, const void *a, const void *b,
@@ -155,8 +162,10 @@ static void differences(const struct record_type *type, const void *a, const voi
             describe_mounts(a, b, out);
         else if (f->type == &container_options_type)
             differences(f->type, (const char *)a + f->offset, (const char *)b + f->offset, out);
-        else
+        else if (type == &deploy_network_type)
             add_name(out, f->name);
+        else
+            add_name(out, name_in_compose(f));
     }
 }
 
@@ -312,7 +321,7 @@ static void add_addresses(struct plan_reply *reply, const char *action,
 }
 
 static void compare_services(struct plan_reply *reply, struct store *old, struct store *new,
-                             const struct change_stack_deploy *deploy)
+                             const struct change_stack_deploy *deploy, bool with_settings)
 {
     const struct plan_states states = {.before = old, .after = new};
     struct service *services;
@@ -324,6 +333,10 @@ static void compare_services(struct plan_reply *reply, struct store *old, struct
             continue;
         bool known = store_get(old, TABLE_SERVICE, services[i].id, &before) == 0;
         compare_service(reply, deploy, known ? &before : NULL, &services[i], &states);
+        if (with_settings && !services[i].removed)
+            compose_settings_diff(deploy->name, services[i].name,
+                                  known && !before.removed ? &before.spec : NULL, &services[i].spec,
+                                  reply);
         describe_hook(reply, known ? &before : NULL, &services[i]);
         add_addresses(reply, "serve", &services[i], NULL);
         add_addresses(reply, "withdraw", known ? &before : NULL, &services[i]);
@@ -431,7 +444,7 @@ static int make_plan(struct store *store, const struct change_stack_deploy *depl
         return rv;
     rv = foresee_apply(copy, now_ms, CHANGE_STACK_DEPLOY, deploy, err);
     if (rv == 0) {
-        compare_services(ret_reply, store, copy, deploy);
+        compare_services(ret_reply, store, copy, deploy, !brief || deploy->rollback.on);
         compare_volumes(ret_reply, store, copy);
         compare_networks(ret_reply, store, copy);
         const struct plan_states states = {.before = store, .after = copy};

@@ -32,7 +32,7 @@ struct plan_order {
 int stack_plan_request(struct store *store, const struct plan_order *order,
                        struct plan_reply *reply, struct err *err);
 
-/* Append the names of the fields in which two specs differ, and of the variables among them, as in
+/* Append the Compose keys in which two specs differ, and of the variables among them, as in
  * "image, environment (LEVEL)"; nothing when they are the same. */
 void spec_differences(const struct spec *a, const struct spec *b, struct buf *out);
 

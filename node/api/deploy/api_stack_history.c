@@ -61,6 +61,7 @@ static struct deploy_info describe_deploy(const struct deploy_history *history,
     struct plan_reply diff = {0};
     if (before || record->number == 1)
         deploy_diff_own(before, record, &diff);
+    record_free_list(&setting_change_type, diff.settings, diff.settings_n);
     struct deploy_backup backup;
     record_copy(&deploy_backup_type, &record->backup, &backup);
     return (struct deploy_info){.number = record->number,

@@ -4,6 +4,7 @@
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
+#include "node/plan/compose_settings.h"
 #include "node/plan/stackplan.h"
 #include "store/level.h"
 #include "store/task/run_once.h"
@@ -236,6 +237,9 @@ void api_service_history(struct api_call *c, const void *request)
     newest->unfinished = !rollout_is_settled(s.rollout);
     free(newest->state);
     newest->state = str_copy(state_of_revision(c->daemon->store, &s));
+    /* A client that takes no answer in parts is too old to read them. */
+    for (struct revision_info *v = reply.revisions; v <= newest && (c->parts || !c->server); v++)
+        compose_settings_list(s.stack, &v->spec, &v->settings, &v->settings_n);
     api_reply(c, &reply);
     record_release(&history_reply_type, &reply);
     record_free_list(&revision_type, rows, n);

@@ -210,7 +210,11 @@ static void describe_condition(const struct picture *p, const struct service *s,
     diagnose_service(&p->view, &p->plan, s, &findings);
     diagnose_lost(p->store, p->view.now_ms, &findings);
     const struct health_finding *f = diagnose_worst(&findings);
-    info->condition = str_copy(f && f->condition ? f->condition : info->state);
+    const bool has_completed =
+        str_equal(info->state, "running") && info->replicas > 0 && info->complete >= info->replicas;
+    info->condition = str_copy(f && f->condition ? f->condition
+                               : has_completed   ? "complete"
+                                                 : info->state);
     if (!f)
         return;
     info->severity = str_copy(f->level);

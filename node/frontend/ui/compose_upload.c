@@ -27,11 +27,12 @@ enum {
     NAME_BYTES = 16,
 };
 
-/* Files in memory, so that the process never waits for us. The first three are its 3, 4 and 5. */
+/* Files in memory, so that the process never waits for us. The first four are its 3 to 6. */
 enum {
     ORDER,
     PROJECT,
     PLAN,
+    REVIEW,
     TEXT,
     FILES
 };
@@ -209,6 +210,7 @@ static bool poll_progress(void *arg, bool last)
     if (p->done) {
         reply.project = read_end(p->fds[PROJECT], JSON_MAX);
         reply.plan = read_end(p->fds[PLAN], JSON_MAX);
+        reply.review = read_end(p->fds[REVIEW], JSON_MAX);
         controller_end(p->controller);
     }
     api_reply(c, &reply);

@@ -215,7 +215,7 @@ STAGED_RUN(a_plan_merges_a_second_file_or_an_override)
     compose("production", "services: {web: {environment: {RELEASE: 9}}, db: {volumes: !reset []}}");
     const char *merged = succeeds(N1, "plan " APP " -f production/compose.yaml");
     expect(lines(merged, "^update *app.web .*environment"));
-    expect(lines(merged, "^update *app.db .*mounts"));
+    expect(lines(merged, "^update *app.db .*volumes"));
     expect(lines(merged, "^update") == 2);
 
     cleanup_free char *from = machine_path(N1, "/root/production/compose.yaml");

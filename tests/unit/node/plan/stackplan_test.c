@@ -79,8 +79,7 @@ static void what_changes_is_named(void **state)
     struct change_stack_deploy deploy = deploy_of(second, 3, 1);
     struct plan_reply reply = plan(w, &deploy);
     assert_true(reply.changes);
-    assert_string_equal(find(&reply, "update", "app.web")->detail,
-                        "image, command, shm_bytes, tty");
+    assert_string_equal(find(&reply, "update", "app.web")->detail, "image, command, shm_size, tty");
     record_release(&plan_reply_type, &reply);
     second[0].spec.image = "i"; /* the same name, other bits */
     second[0].spec.image_digest =
