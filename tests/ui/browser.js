@@ -52,6 +52,11 @@ export const button = (name) => page.getByRole("button", { name, exact: true });
 export const field = (label) => page.getByLabel(label, { exact: true });
 export const row = (hasText) => page.locator("tr", { hasText });
 export const submit = (name) => page.locator("dialog").getByRole("button", { name, exact: true }).click();
+/** The lines that the editor has drawn, which are all of a short file. */
+export async function editorText() {
+  await field("Compose file").waitFor();
+  return (await page.locator(".cm-line").allTextContents()).join("\n");
+}
 export const json = async (command) => JSON.parse(await lab(`w 1 ${command} --json`));
 export const go = (path) => page.goto(`${url}#/${path}`);
 

@@ -2,13 +2,13 @@
 // What people do with the page. tests/e2e/web/ui.sh runs it.
 import assert from "node:assert/strict";
 import { coloured, LogReader } from "../../node/frontend/ui/app/logtext.js";
-import { retag } from "../../node/frontend/ui/app/retag.js";
 import {
   audit,
   browser,
   button,
   confirm,
   context,
+  editorText,
   field,
   firstView,
   go,
@@ -48,16 +48,6 @@ await test("log lines are joined from their pieces, and keep only colours", () =
     { text: "a", colour: 1 },
     { text: "b", colour: 0 },
   ]);
-});
-
-await test("a new tag changes only the service's own image line, or nothing", () => {
-  const file = (web, other = "r:5000/a:1") => `services:\r\n  db:\r\n    image: ${other}\r\n# note\r\n  "web":${web}\r\nx: 1`;
-  const change = (web) => retag(file(web), "web", "r:5000/a:1", "2");
-  for (const web of ["\r\n    image: r:5000/a:1 # a:1", " {image: 'r:5000/a:1', init: true}"])
-    assert.equal(change(web), file(web.replace("/a:1", "/a:2")));
-  for (const web of ["\n    image: r:5000/a:${TAG}", "\n    # image: r:5000/a:1", "\n    image: r:5000/a:10", " *db"])
-    assert.equal(change(web), null);
-  assert.equal(retag("", "web", "a:1", "2"), null);
 });
 
 await test("a link logs in, leaving nothing in the address, cookies or lasting storage; the first view is under 60 kB", async () => {
@@ -128,6 +118,8 @@ await test("logs of all replicas come in time order and go on; markup in logs an
   await see("note=<img src=x onerror=alert(2)>");
   await see("PASSWORD=••••");
   await audit("settings");
+  await field("Show passwords").check();
+  await see("PASSWORD=sesame");
   await lab("w 1 egress rm shop");
 });
 
@@ -137,8 +129,9 @@ await test("update: a stack from the command line opens with its files, and keep
     echo 'services: {app: {deploy: {replicas: 0}, env_file: conf/app.env}}' >compose.override.yaml; w 1 deploy -d`);
   await go("deploy/notes");
   await see("and so do conf/app.env, $COLOUR");
-  assert.equal(await editor.inputValue(), BLOG);
+  assert.equal(await editorText(), BLOG);
   await page.getByLabel("File to edit").selectOption("compose.override.yaml");
+  await see("env_file: conf/app.env", ".cm-content");
   await editor.fill("services: {app: {deploy: {replicas: 0}, env_file: conf/app.env, environment: {SIZE: large}}}\n");
   await button("Show plan").click();
   await button("Deploy notes").waitFor();
@@ -193,7 +186,8 @@ await test("a stack's history rolls it back, and Update then edits the variables
   const odd = `a "b" 'c' $D \${E} \\n #f\\`;
   await field("COLOUR").fill(odd);
   await page.getByLabel("File to edit").selectOption("app.env");
-  assert.equal(await editor.inputValue(), "SHAPE=good\n");
+  await see("SHAPE=good", ".cm-content");
+  assert.equal(await editorText(), "SHAPE=good\n");
   await editor.fill("SHAPE=oval\n");
   await audit("update-variables");
   await planAndDeploy("memo");
@@ -304,10 +298,8 @@ await test("deploy: a mistake is shown at its line, in the command line's words"
   await editor.press("Control+Enter");
   await see(await lab(`cd "$(dirname "$(compose blog <<<'${wrong}')")"; w 1 plan 2>&1 | grep -o 'compose.yaml:4:.*'`));
   await button("Go to line 4").click();
-  assert.match(
-    await editor.evaluate((e) => e.value.slice(e.selectionStart, e.selectionEnd)),
-    /^ +comand: sleep 100000$/,
-  );
+  assert.match(await editor.evaluate((e) => `${e.getRootNode().getSelection()}`), /^ +comand: sleep 100000$/);
+  assert.match(await page.locator(".mistake").textContent(), /comand/);
   await audit("deploy-mistake");
 });
 
@@ -316,11 +308,12 @@ await test("deploy: dropped files, plan, button; an update shows its diff", asyn
     (area, files) => {
       const dataTransfer = new DataTransfer();
       for (const [name, text] of Object.entries(files)) dataTransfer.items.add(new File([text], name));
-      area.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true }));
+      area.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, composed: true }));
     },
     { "docker-compose.yml": `\ufeff${BLOG.replaceAll("\n", "\r\n")}`, ".env": "COLOUR=red\r\n" },
   );
-  await page.waitForFunction((text) => document.querySelector("textarea").value === text, BLOG);
+  await see("command: sleep 100000", ".cm-content");
+  assert.equal(await editorText(), BLOG);
   await button("Show plan").click();
   await see("+ environment: COLOUR=red");
   await assert.rejects(inspect("blog.app"));
@@ -331,7 +324,7 @@ await test("deploy: dropped files, plan, button; an update shows its diff", asyn
   await page.evaluate(() => sessionStorage.removeItem("draft blog")); // as in another browser
   await page.getByRole("link", { name: "Update" }).click();
   await see("Update blog");
-  assert.equal(await editor.inputValue(), BLOG);
+  assert.equal(await editorText(), BLOG);
   assert.equal(await page.getByLabel("Variables (.env)").inputValue(), "COLOUR=red\n");
   await page.getByLabel("Variables (.env)").fill("COLOUR=blue");
   await button("Show plan").click();
@@ -350,13 +343,10 @@ await test("deploy: dropped files, plan, button; an update shows its diff", asyn
 
 await test("deployed: roll back, restart once though the answer is lost, scale by keyboard, remove", async () => {
   await go("stacks/blog.app/history");
-  await see("+ environment: COLOUR=••••");
-  await audit("history");
-  await page.getByLabel("Show environment values").check();
   await see("+ environment: COLOUR=blue");
-  await page.getByLabel("Show environment values").uncheck();
+  await audit("history");
   await button("Roll back blog.app to revision 1").click();
-  await see("+ environment: COLOUR=••••", "dialog");
+  await see("+ environment: COLOUR=red", "dialog");
   await confirm("Roll back");
   assert.deepEqual((await inspect("blog.app")).spec.environment, ["COLOUR=red"]);
 
@@ -418,7 +408,7 @@ await test("a dropped folder names the stack, and its files are mounted; the tab
   await see("keep your own copy of the Compose file");
   await go("deploy/wiki");
   await see("Update wiki");
-  assert.match(await editor.inputValue(), /^services:/m);
+  assert.match(await editorText(), /^services:/m);
 });
 
 await test("an added file gets the directory that the Compose file gives it", async () => {

@@ -109,22 +109,21 @@ await test("a phone shows the health on every screen, endpoints in lists, and ho
   await audit("stacks-endpoints");
 });
 
-await test("the badge of a newer image opens the editor with the new tag", async () => {
+await test("the badge of a newer image leads to a plan with the new tag", async () => {
   const image = `${process.env.PREFIX}.254:5000/news`;
   await deploy("news", `services:\n  app:\n    image: ${image}:1\n    deploy: {replicas: 0}`, "-d");
   await go("stacks/news");
   await button("newer image: 2").click();
-  await see("The editor opens with this tag", "dialog");
+  await see("New version", "dialog");
   await audit("newer-dialog");
-  await page.getByRole("link", { name: "Open editor" }).click();
   await button("Show plan").click();
   await see(`+ image: ${image}:2`);
   await button("Deploy news").click();
-  await page.getByRole("link", { name: "Open news" }).waitFor();
+  await see("Deploy of news accepted");
   assert.equal(JSON.parse(await lab("w 1 inspect news.app"))[0].image, `${image}:2`);
 });
 
-await test("the badge of a moved tag opens the editor with the registry check selected", async () => {
+await test("the badge of a moved tag leads to a plan that asks the registry", async () => {
   const registry = `${process.env.PREFIX}.254:5000`;
   const digest = async () => JSON.parse(await lab("w 1 inspect moved.app"))[0].spec.image_digest;
   await lab(`noise_push ${registry} moved`);
@@ -134,11 +133,9 @@ await test("the badge of a moved tag opens the editor with the registry check se
   await go("stacks/moved");
   await page.reload();
   await button("newer image: same tag").click();
-  await page.getByRole("link", { name: "Open editor" }).click();
-  assert.ok(await page.getByLabel("Check registries").isChecked());
   await button("Show plan").click();
   await button("Deploy moved").click();
-  await page.getByRole("link", { name: "Open moved" }).waitFor();
+  await see("Deploy of moved accepted");
   assert.notEqual(await digest(), before);
   await lab("w 1 rm moved");
 });

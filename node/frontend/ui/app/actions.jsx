@@ -3,6 +3,7 @@
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { call, randomId, sleep } from "./api.js";
 import { cluster, may, update, useCall, useLoad, within } from "./cluster.js";
+import { DangerousChanges, isDangerous, itemsOf } from "./dangers.jsx";
 import { count } from "./format.js";
 import { Changes, Check, Loaded, Problem, Steps, Words } from "./widgets.jsx";
 
@@ -156,49 +157,68 @@ function Dangers({ request }) {
   ));
 }
 
-/** The plan is loaded once, so that what the user has confirmed is what runs. */
+/** The plans are loaded once, so that what the user has confirmed is what runs. */
 function RollbackDialog({ name, to = 0, children, ...props }) {
   const isService = name.includes(".");
-  const foresee = () =>
-    call("service.foresee", { action: "rollback", name, revision: to }).catch((error) => {
-      // A cluster that is not fully upgraded takes a stack's name for a service's.
-      if (!isService && error.reason === "no_such_service")
-        error.message = "Rolling back a stack requires version 0.12 on all nodes.";
-      throw error;
-    });
-  const loading = useLoad((known) => known ?? foresee(), name);
-  const [confirmed, setConfirmed] = useState(false);
-  const plan = loading.data;
-  const dangers = plan?.findings.filter((f) => f.level === "dangerous").map((f) => f.message) ?? [];
-  const action =
-    plan?.index === 0 // not fully upgraded
+  const foresee = (more) => call("service.foresee", { action: "rollback", name, revision: to, ...more });
+  async function plans() {
+    // The node refuses the second where there is no backup to return to.
+    const [plain, withData] = await Promise.all([
+      foresee().catch((error) => ({ error })),
+      !isService && may("stack.rollback_data") && foresee({ with_data: true }).catch(() => null),
+    ]);
+    // A cluster that is not fully upgraded takes a stack's name for a service's.
+    if (!isService && plain.error?.reason === "no_such_service")
+      plain.error.message = "Rolling back a stack requires version 0.12 on all nodes.";
+    return { plain, withData };
+  }
+  const loading = useLoad((known) => known ?? plans(), name);
+  const [{ hasData, confirmed }, setChoice] = useState({ hasData: false, confirmed: false });
+  const chosen = loading.data?.[hasData ? "withData" : "plain"];
+  const plan = !chosen?.error && chosen;
+  const items = plan ? itemsOf(plan) : [];
+  const hasDangers = items.some(isDangerous);
+  const request = { name, to, on_danger: confirmed ? "accept" : "refuse", planned_index: plan?.index };
+  const action = hasData
+    ? { verb: "stack.rollback_data", request: { ...request, to: plan.restores }, after: () => (location.hash = `#/stacks/${name}/deploys`) }
+    : plan?.index === 0 // not fully upgraded
       ? { verb: "service.act", request: { name, action: "back", revision: to } }
-      : { request: { name, to, on_danger: confirmed ? "accept" : "refuse", planned_index: plan?.index } };
-  const target = (restores) =>
+      : { request };
+  const target = ({ restores }) =>
     isService ? (to ? `revision ${to}` : "its last good revision") : restores ? `deploy ${restores}` : "its earlier settings";
+  const notes = ({ findings, warnings }) =>
+    [...new Set([...findings.map((f) => f.message), ...warnings])].filter((text) => !items.some((i) => i.detail === text));
   return (
-    <Dialog {...props} {...action} form danger={dangers.length > 0} ready={!!plan && (confirmed || !dangers.length)}>
+    <Dialog {...props} {...action} form danger={hasDangers} ready={!!plan && (confirmed || !hasDangers)}>
       <Loaded from={loading}>
-        {({ restores, items, warnings, findings }) => (
+        {({ withData }) => (
           <>
-            <p>
-              Returns {name} to {target(restores)}. Data in volumes is not restored.
-            </p>
-            {[...new Set([...dangers, ...findings.map((f) => f.message), ...warnings])].map((text) => (
-              <p key={text} class={`notice ${dangers.includes(text) ? "bad" : "warn"}`}>
-                <Words text={text} />
+            <Problem error={chosen.error} />
+            {plan && (
+              <p>
+                Returns {name} to {target(plan)}
+                {hasData ? ", and its volumes to their backup." : ". Data in volumes is not restored."}
               </p>
-            ))}
-            <div class="card foresight" tabindex="0" role="group" aria-label="Planned changes">
-              <div class="pad">
-                <Changes items={items.filter((item) => !dangers.includes(`${item.object}: ${item.detail}`))} />
-                {children}
-              </div>
-            </div>
-            {dangers.length > 0 && (
-              <Check value={confirmed} set={setConfirmed}>
-                Accept {count(dangers.length, "dangerous change")}
+            )}
+            {withData && (
+              <Check value={hasData} set={(on) => setChoice({ hasData: on, confirmed: false })}>
+                Also restore the data of deploy {withData.restores} from its backup
               </Check>
+            )}
+            <DangerousChanges items={items} value={confirmed} set={(on) => setChoice({ hasData, confirmed: on })} />
+            {plan &&
+              notes(plan).map((text) => (
+                <p key={text} class="notice warn">
+                  <Words text={text} />
+                </p>
+              ))}
+            {plan && (
+              <div class="card foresight" tabindex="0" role="group" aria-label="Planned changes">
+                <div class="pad">
+                  <Changes items={items.filter((item) => !isDangerous(item))} />
+                  {children}
+                </div>
+              </div>
             )}
           </>
         )}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A Compose file with what belongs beside it, and its way to the node (node/frontend/ui/compose_upload.h).
 import { call, fromHex, post, toHex } from "./api.js";
+import { envValue } from "./edit/env_file.js";
 
 const BODY_MAX = 1 << 20; // of a request; files travel in hexadecimal
 const TOO_LARGE = "The files are too large for the web UI (limit 500 kB in total). Use 'wherry deploy' instead.";
@@ -8,8 +9,10 @@ const TOO_LARGE = "The files are too large for the web UI (limit 500 kB in total
 const COMPOSE = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
 const mainOf = (files) => COMPOSE.find((name) => files.some(([path]) => path === name));
 
-export const decode = (hex) => new TextDecoder().decode(fromHex(hex));
+export const decode = (hex) => new TextDecoder("utf-8", { ignoreBOM: true }).decode(fromHex(hex));
 export const encode = (text) => toHex(new TextEncoder().encode(text));
+/** The text of a file, or null if it is not UTF-8. */
+export const textIn = (hex) => (encode(decode(hex)) === hex ? decode(hex) : null);
 
 const baseOf = ({ text = "", files = [], revision = 0 }) => JSON.stringify([text, files, revision]);
 
@@ -33,7 +36,7 @@ export async function loadDraft(stack = "") {
 export async function loadPrivate(stack, stored) {
   const { files, variables } = await call("stack.files", { name: stack });
   return {
-    files: files.filter((f) => stored.kept_files.includes(f.name) && encode(decode(f.data)) === f.data),
+    files: files.filter((f) => stored.kept_files.includes(f.name) && textIn(f.data) !== null),
     values: Object.fromEntries(variables.map(({ key, value }) => [key, value])),
   };
 }
@@ -121,8 +124,7 @@ export async function withFiles(draft, found) {
   return next;
 }
 
-const ESCAPES = { "\\": "\\\\", '"': '\\"', $: "\\$", "\n": "\\n" };
-const envLine = ([name, value]) => `${name}="${value.replace(/[\\"$\n]/g, (c) => ESCAPES[c])}"\n`;
+const envLine = ([name, value]) => `${name}=${envValue(value)}\n`;
 
 /** Plan, or deploy the confirmed `plan`. Resolves to the last compose.progress; `onText` gets the output meanwhile. */
 export async function send({ env, values = {}, files, base, missing, project, problem, stored, ...draft }, plan, onText) {

@@ -1,62 +1,105 @@
 // SPDX-License-Identifier: Apache-2.0
-// A textarea with line numbers and colours. Tab still moves the focus on; Enter keeps the indentation.
-import { useRef } from "preact/hooks";
+// CodeMirror for YAML. Tab still moves the focus on, and Ctrl-Enter submits the form.
+//
+// It lives in a shadow root. There it adopts constructed stylesheets, which the content security policy allows,
+// instead of adding a style element.
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { lineEndOf } from "./edit/text.js";
+import { useLibrary } from "./lazy.jsx";
+import { Loaded } from "./widgets.jsx";
 
-export function goToLine(area, line) {
-  const lines = area.value.split("\n");
-  const start = lines.slice(0, line - 1).reduce((n, text) => n + text.length + 1, 0);
+const THEME = {
+  "&": { height: "100%" },
+  "&.cm-focused": { outline: "none" },
+  ".cm-scroller": { font: "inherit" },
+  ".cm-content": { padding: "7px 0", caretColor: "var(--text)" },
+  ".cm-gutters": { border: "none", background: "var(--card)", color: "var(--dim)" },
+  ".cm-lineNumbers .cm-gutterElement": { minWidth: "2.5rem", padding: "0 8px" },
+  ".cm-placeholder": { color: "var(--dim)" },
+  ".mistake": { background: "color-mix(in srgb, var(--c1) 14%, var(--card))" },
+};
+
+const colours = ({ HighlightStyle, tags }) =>
+  HighlightStyle.define([
+    { tag: tags.comment, color: "var(--dim)" },
+    { tag: tags.definition(tags.propertyName), color: "var(--c4)" },
+    { tag: tags.string, color: "var(--c2)" },
+    { tag: [tags.labelName, tags.typeName], color: "var(--c5)" },
+  ]);
+
+/** `area` is the one that an Editor has filled in. */
+export function goToLine(area, number) {
+  const { from, to } = area.state.doc.line(Math.min(number, area.state.doc.lines));
+  area.dispatch({ selection: { anchor: from, head: to }, scrollIntoView: true });
   area.focus();
-  area.setSelectionRange(start, start + (lines[line - 1]?.length ?? 0));
-  area.scrollTop = (line - 5) * parseFloat(getComputedStyle(area).lineHeight);
 }
 
-function onKeyDown(event) {
-  const { value, selectionStart, form } = event.target;
-  if (event.key !== "Enter" || event.isComposing) return;
-  event.preventDefault();
-  if (event.ctrlKey || event.metaKey) return form.requestSubmit();
-  const line = value.slice(0, selectionStart).split("\n").at(-1);
-  // Unlike setting the value, this can be undone.
-  document.execCommand("insertText", false, `\n${line.match(/^ */)[0]}${line.endsWith(":") ? "  " : ""}`);
+// CodeMirror knows neither byte order marks nor CRLF, so they are taken off and put back.
+const bare = (text) => text.replace(/^\ufeff/, "").replace(/\r\n?/g, "\n");
+const savedLike = (model, text) =>
+  (model.startsWith("\ufeff") ? "\ufeff" : "") + text.replaceAll("\n", lineEndOf(model));
+
+// When Chromium replaces a selection itself, it adds inline styles, which the policy refuses with an error.
+function typeOver({ inputType, data, isComposing }, view) {
+  if (inputType !== "insertText" || isComposing || view.state.readOnly || view.state.selection.main.empty) return false;
+  view.dispatch(view.state.replaceSelection(data ?? ""), { userEvent: "input.type", scrollIntoView: true });
+  return true;
 }
 
-// Comments, keys, variables, quoted text. A guess line by line: the node does the real reading.
-const TOKENS = /((?:^|\s)#.*)|(^[\s-]*[\w.<][\w.<\/-]*:(?=\s|$))|(\$\{[^}]*\})|("[^"]*"|'[^']*')/;
-const CLASSES = ["", "idle", "c4", "c5", "c2"];
-
-const paint = (line) =>
-  line.split(TOKENS).map((text, i) => text && (i % 5 ? <span class={CLASSES[i % 5]}>{text}</span> : text));
-
-/** The textarea's own text is invisible; a coloured copy lies behind it. */
-export function Editor({ area, value, set, marked, ...rest }) {
-  const gutter = useRef(null),
-    copy = useRef(null);
-  const lines = value.split("\n");
-  function onScroll({ target }) {
-    gutter.current.scrollTop = target.scrollTop;
-    copy.current.scrollTo(target.scrollLeft, target.scrollTop);
-  }
-  return (
-    <div class="editor">
-      <div ref={gutter} aria-hidden="true">
-        {lines.map((_, i) => (
-          <div class={marked.includes(i + 1) ? "bad" : ""}>{i + 1}</div>
-        ))}
-      </div>
-      <pre ref={copy} aria-hidden="true">
-        {lines.map((line) => [paint(line), "\n"])}
-      </pre>
-      <textarea
-        {...rest}
-        ref={area}
-        value={value}
-        wrap="off"
-        spellcheck={false}
-        autocapitalize="off"
-        onKeyDown={onKeyDown}
-        onInput={(e) => set(e.target.value)}
-        onScroll={onScroll}
-      />
-    </div>
-  );
+function Mounted({ cm, ...props }) {
+  const { area, value, marked = [], readOnly = false } = props;
+  const host = useRef(null),
+    live = useRef({}).current;
+  live.props = props;
+  useLayoutEffect(() => {
+    const root = host.current.attachShadow({ mode: "open" });
+    const submit = () => (host.current.closest("form")?.requestSubmit(), true);
+    const report = ({ docChanged, state }) =>
+      docChanged && !live.isLoading && live.props.set(savedLike(live.props.value, state.doc.toString()));
+    live.varying = new cm.Compartment();
+    live.view = new cm.EditorView({
+      root,
+      parent: root,
+      doc: bare(value),
+      extensions: [
+        cm.lineNumbers(),
+        cm.history(),
+        cm.keymap.of([{ key: "Mod-Enter", run: submit }, ...cm.defaultKeymap, ...cm.historyKeymap]),
+        cm.yamlLanguage,
+        cm.syntaxHighlighting(colours(cm)),
+        props.placeholder ? cm.placeholder(props.placeholder) : [],
+        cm.EditorView.theme(THEME),
+        cm.EditorView.contentAttributes.of({ "aria-label": props["aria-label"], tabindex: "0" }),
+        cm.EditorView.updateListener.of(report),
+        // Dropped files are for the screen, which knows where each belongs.
+        cm.EditorView.domEventHandlers({ drop: (event) => event.dataTransfer.files.length > 0, beforeinput: typeOver }),
+        live.varying.of([]),
+      ],
+    });
+    if (area) area.current = live.view;
+    return () => live.view.destroy();
+  }, []);
+  useLayoutEffect(() => {
+    const { doc } = live.view.state;
+    live.isLoading = true;
+    if (doc.toString() !== bare(value))
+      live.view.dispatch({ changes: { from: 0, to: doc.length, insert: bare(value) } });
+    live.isLoading = false;
+  }, [value]);
+  useLayoutEffect(() => {
+    const mistake = cm.Decoration.line({ class: "mistake" });
+    const marks = ({ doc }) =>
+      cm.Decoration.set(
+        marked.filter((n) => n > 0 && n <= doc.lines).map((n) => mistake.range(doc.line(n).from)),
+        true,
+      );
+    const extensions = [cm.EditorState.readOnly.of(readOnly), cm.EditorView.decorations.compute(["doc"], marks)];
+    live.view.dispatch({ effects: live.varying.reconfigure(extensions) });
+  }, [marked.join(), readOnly]);
+  return <div class="editor" ref={host} />;
 }
+
+/** `marked` are the numbers of lines with mistakes. Give each file its own `key`, since it has its own undo history. */
+export const Editor = (props) => (
+  <Loaded from={useLibrary("codemirror")}>{(cm) => <Mounted cm={cm} {...props} />}</Loaded>
+);

@@ -11,6 +11,7 @@ import "./base.css";
 import "./layout.css";
 import "./screens.css";
 import "./forms.css";
+import "./change.css";
 
 const Top = ({ health }) => (
   <a class="top" href="#/">

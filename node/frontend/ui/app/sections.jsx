@@ -2,7 +2,6 @@
 // The entries of the sidebar, and the screens in each.
 import { may } from "./cluster.js";
 import { lazy } from "./lazy.jsx";
-import { Deploy } from "./screens/deploy.jsx";
 import { Events } from "./screens/events.jsx";
 import { Logs } from "./screens/logs.jsx";
 import { Nodes } from "./screens/nodes.jsx";
@@ -29,7 +28,7 @@ const SECTIONS = {
     ["Apps", Stacks, "service.list", { id: "stacks", alias: "apps" }],
     ["Domains", lazy("Ingress"), "ingress.list", { id: "ingress" }],
     ["Git", lazy("Git"), "git.list"],
-    ["Deploy", Deploy, "compose.start", { unlisted: true }],
+    ["Deploy", lazy("Deploy"), "compose.start", { unlisted: true }],
   ],
   Nodes: [
     ["Nodes", Nodes, "node.list", { alias: "members" }],

@@ -256,14 +256,19 @@ export function Tabs({ base, chosen, tabs, aliases = {} }) {
   );
 }
 
+// The old and the new value of a variable stand together.
+const subjectOf = ({ key, value }) => `${key} ${value.match(/^[^\s=]+=/) ?? ""}`;
+
 export const Diff = ({ lines }) =>
   lines.length > 0 && (
     <div class="diff">
-      {lines.map(({ sign, key, value }) => (
-        <div class={sign === "+" ? "good" : "bad"}>
-          {sign} {key}: {value}
-        </div>
-      ))}
+      {[...lines]
+        .sort((a, b) => subjectOf(a).localeCompare(subjectOf(b)))
+        .map(({ sign, key, value }) => (
+          <div class={sign === "+" ? "good" : "bad"}>
+            {sign} {key}: {value}
+          </div>
+        ))}
     </div>
   );
 
@@ -272,7 +277,8 @@ export const Changes = ({ items }) =>
   items.map((item) => (
     <div>
       <State is={item.action} /> <b>{item.object}</b>
-      <small>{item.detail}</small>
+      {item.node && ` on ${item.node}`}
+      {!(item.action === "create" && item.diff?.length) && <small>{item.detail}</small>}
       <Diff lines={item.diff ?? []} />
     </div>
   ));

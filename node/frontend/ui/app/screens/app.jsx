@@ -5,7 +5,6 @@ import { may } from "../cluster.js";
 import { count, tone } from "../format.js";
 import { lazy } from "../lazy.jsx";
 import { Ago, Card, Commit, Facts, Head, Tabs } from "../widgets.jsx";
-import { Deploys } from "./deploys.jsx";
 import { Egress } from "./egress.jsx";
 import { Events } from "./events.jsx";
 import { GitOrigin, useGitSource } from "./git_origin.jsx";
@@ -17,6 +16,10 @@ import { addresses, Ready, ServiceTable } from "./service_table.jsx";
 import { Tasks } from "./tasks.jsx";
 
 const Graphs = lazy("Graphs");
+const Deploys = lazy("Deploys"),
+  AppVariables = lazy("AppVariables"),
+  AppDomains = lazy("AppDomains"),
+  AppSettings = lazy("AppSettings");
 
 export function App({ name, tab, routes, stack: { services, state } }) {
   const one = services.find((s) => s.name === name);
@@ -85,17 +88,21 @@ export function App({ name, tab, routes, stack: { services, state } }) {
               <ServiceTable services={services} routes={routes} />
             </Card>
           ),
-          Deploys: !one && <Deploys name={name} />,
+          Deploys: !one && <Deploys name={name} git={git} />,
+          Variables: !one && <AppVariables stack={name} {...{ services, git }} />,
+          Domains: !one && <AppDomains stack={name} {...{ services, git, routes }} />,
           Tasks: <Tasks name={name} />,
           Runs: one && isJob(one) && <Runs name={name} />,
           Logs: <Logs name={name} />,
           Graphs: <Graphs name={name} />,
           History: one && <History name={name} />,
-          Settings: one && (
+          Settings: one ? (
             <>
               <Egress name={name} />
               <Settings name={name} />
             </>
+          ) : (
+            <AppSettings stack={name} {...{ services, git }} />
           ),
           Events: <Events name={name} />,
         }}

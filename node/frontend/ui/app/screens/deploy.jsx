@@ -2,6 +2,7 @@
 // Paste or drop a Compose file, see the plan, deploy it.
 import { useEffect, useRef, useState } from "preact/hooks";
 import { cluster, may, useLoad } from "../cluster.js";
+import { isDangerous } from "../dangers.jsx";
 import {
   decode,
   dropDraft,
@@ -43,7 +44,7 @@ function Kept({ stored: { project, options, kept_files, kept_variables } }) {
 
 function Form({ name, first }) {
   const [draft, setDraft] = useState(first);
-  const [{ busy, error, text = "", failed, plan, deployed }, setResult] = useState({});
+  const [{ busy, error, text = "", failed, plan, accepted, deployed }, setResult] = useState({});
   const { stored } = draft;
   const main = stored?.file ?? "compose.yaml";
   const [opened, setOpened] = useState(null); // the result of loadPrivate(), once the user has asked for it
@@ -76,6 +77,7 @@ function Form({ name, first }) {
   const added = draft.files.filter((file) => !others.some((f) => f.name === file.name));
   const hasPrivate = stored?.kept_files.length > 0 || stored?.kept_variables.length > 0;
   const open = () => loadPrivate(name, stored).then(setOpened, (failure) => setResult({ error: failure }));
+  const hasDangers = plan?.items.some(isDangerous);
   const target = plan?.stack ?? draft.stack;
   const isTaken = !deployed && target !== name && cluster.services.some((s) => s.stack === target);
 
@@ -84,7 +86,7 @@ function Form({ name, first }) {
     try {
       const progress = await send(draft, deploy && plan, (output) => setResult({ busy: true, text: output }));
       const result = { text: progress.text, failed: progress.status !== 0 };
-      if (!result.failed && !deploy) result.plan = await readPlan(progress);
+      if (!result.failed && !deploy) result.plan = readPlan(progress);
       if (!result.failed && deploy) {
         result.deployed = plan.stack;
         dropDraft(name);
@@ -117,7 +119,7 @@ function Form({ name, first }) {
   }
   function onSubmit(event) {
     event.preventDefault();
-    if (!missing.length) run(false);
+    if (!missing.length && !busy) run(false);
   }
   const option = (key, label) => (
     <Check value={!!draft[key]} set={(on) => change({ [key]: on })}>
@@ -126,6 +128,7 @@ function Form({ name, first }) {
       </span>
     </Check>
   );
+  const output = <Output {...{ text, failed, area, plan }} file={shown} />;
   const offered = (key, label) => (key in draft || text.includes(`--${key.replace("_", "-")}`)) && option(key, label);
 
   return (
@@ -185,10 +188,11 @@ function Form({ name, first }) {
               <input ref={picker} type="file" multiple hidden onChange={onPick} />
             </div>
             <Editor
+              key={shown}
               area={area}
               aria-label="Compose file"
               placeholder={"Paste a Compose file or Kubernetes manifests,\nor drop the file or its directory here."}
-              required={shown === main}
+              readOnly={!!busy}
               value={shownText}
               set={edit}
               marked={
@@ -240,7 +244,7 @@ function Form({ name, first }) {
               {offered("keep_data", "Keep existing volume data")}
               {offered("yes", "Replace or delete the data listed in the plan")}
             </div>
-            <button class={plan ? "" : "primary"} disabled={!!cluster.lost || missing.length > 0}>
+            <button class={plan ? "" : "primary"} disabled={!!cluster.lost || missing.length > 0 || !draft.text}>
               Show plan
             </button>
           </fieldset>
@@ -255,7 +259,11 @@ function Form({ name, first }) {
                 </a>
               ) : (
                 plan && (
-                  <button class="primary" disabled={!!cluster.lost} onClick={() => run(true)}>
+                  <button
+                    class={hasDangers ? "primary danger" : "primary"}
+                    disabled={!!cluster.lost || (hasDangers && !accepted)}
+                    onClick={() => run(true)}
+                  >
                     Deploy {plan.stack}
                   </button>
                 )
@@ -265,8 +273,13 @@ function Form({ name, first }) {
             <div class="pad" aria-live="polite" aria-busy={!!busy}>
               <Problem error={error} />
               {deployed && <Rollout stack={deployed} />}
-              <Output {...{ text, failed, area }} file={shown} />
-              {plan && <Plan items={plan.items} />}
+              {plan ? (
+                <Plan items={plan.items} accepted={!!accepted} setAccepted={(on) => setResult({ text, plan, accepted: on })}>
+                  {output}
+                </Plan>
+              ) : (
+                output
+              )}
               {busy ? (
                 <Empty>Working…</Empty>
               ) : (

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Screens that are downloaded when one of them is first opened, to keep the first view small.
 export { Backups } from "./backups.jsx";
+export { AppDomains, AppSettings, AppVariables } from "./change.jsx";
+export { Deploy } from "./deploy.jsx";
+export { Deploys } from "./deploys.jsx";
 export { Git } from "./git.jsx";
 export { Graphs } from "./graphs.jsx";
 export { Ingress } from "./ingress.jsx";
 export { Notifications } from "./notifications.jsx";
 export { Secrets } from "./secrets.jsx";
+export { UpdateImage } from "./update_image.jsx";
 export { Usage } from "./usage.jsx";

@@ -3,11 +3,10 @@
 import { useState } from "preact/hooks";
 import { Rollback } from "../actions.jsx";
 import { call, fromHex } from "../api.js";
-import { cluster, useCall, useLoad } from "../cluster.js";
+import { cluster, may, useCall, useLoad } from "../cluster.js";
 import { count, moment, serviceState, span } from "../format.js";
 import { LogReader } from "../logtext.js";
-import { masked, specDiff, specLines } from "../spec.js";
-import { Ago, Author, Card, Check, Diff, Loaded, Name, State, Table, Words } from "../widgets.jsx";
+import { Address, Ago, Author, Card, Check, Diff, Loaded, Name, State, Table, Words } from "../widgets.jsx";
 
 /** The end of the log of a task that has failed. */
 async function lastWords(name) {
@@ -115,15 +114,24 @@ export function Autoscaling({ service: { name, spec, autoscale: last } }) {
   );
 }
 
-/** Returns a function that hides a line's environment value, and the checkbox that turns it off. */
+/** Returns a function that hides the passwords of a setting, and the checkbox that turns it off. */
 function useMask() {
   const [shown, setShown] = useState(false);
   return [
-    shown ? (line) => line : masked,
+    (setting) => (setting.masked && !shown ? { ...setting, value: setting.masked } : setting),
     <Check value={shown} set={setShown}>
-      Show environment values
+      Show passwords
     </Check>,
   ];
+}
+
+/** The settings that only one of two revisions has, each with its `sign`. */
+function diffOf(before, after) {
+  const only = ({ settings }, other, sign) =>
+    settings
+      .filter(({ key, value }) => !other.settings.some((s) => s.key === key && s.value === value))
+      .map((setting) => ({ ...setting, sign }));
+  return [...only(before, after, "-"), ...only(after, before, "+")];
 }
 
 export function History({ name }) {
@@ -136,13 +144,7 @@ export function History({ name }) {
         r.current ? (
           <span class="mark">current</span>
         ) : (
-          <Rollback name={name} to={r.revision} subject={`${name} to revision ${r.revision}`}>
-            <Diff
-              lines={specDiff(all.at(-1).spec, r.spec)
-                .filter((line) => line.field !== "replicas")
-                .map(mask)}
-            />
-          </Rollback>
+          <Rollback name={name} to={r.revision} subject={`${name} to revision ${r.revision}`} />
         )
       }
     >
@@ -150,12 +152,13 @@ export function History({ name }) {
         <small>
           {r.cause} <Author {...r} /> · <Ago ms={r.made_ms} /> · {r.image}
         </small>
-        {i > 0 && <Diff lines={specDiff(all[i - 1].spec, r.spec).map(mask)} />}
+        {r.changes && <small>Changed: {r.changes}</small>}
+        {i > 0 && <Diff lines={diffOf(all[i - 1], r).map(mask)} />}
       </div>
     </Card>
   );
   return (
-    <Loaded from={useCall("service.history", { name }, { whole: true })}>
+    <Loaded from={useCall("service.history", { name })}>
       {({ revisions }) => (
         <>
           {revisions.length > 1 && <div class="tools">{toggle}</div>}
@@ -169,14 +172,22 @@ export function History({ name }) {
 export function Settings({ name }) {
   const [mask, toggle] = useMask();
   return (
-    <Card title="Settings" beside={toggle}>
-      <Loaded from={useCall("service.inspect", { name }, { whole: true })}>
-        {({ spec }) => (
+    <Card
+      title="Settings"
+      beside={
+        <div class="tools">
+          {toggle}
+          {may("compose.start") && <a href={`#/stacks/${name.split(".")[0]}/settings`}>Change</a>}
+        </div>
+      }
+    >
+      <Loaded from={useCall("service.history", { name })}>
+        {({ revisions }) => (
           <Table
-            rows={specLines(spec)}
+            rows={revisions.at(-1).settings}
             id={(_, i) => i}
             columns={[
-              ["Setting", (line) => line.key, "tight"],
+              ["Setting", (line) => <Address text={line.key} />, "quarter"],
               ["Value", (line) => <samp>{mask(line).value}</samp>],
             ]}
           />

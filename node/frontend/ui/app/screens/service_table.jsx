@@ -8,8 +8,8 @@ import { Address, Bar, Name, Outside, State, Table } from "../widgets.jsx";
 import { Newer } from "./newer.jsx";
 
 export function Ready({ services }) {
-  const lasting = services.filter((s) => !isJob(s) && !s.stopped);
-  const ready = sum(lasting, (s) => s.healthy),
+  const lasting = services.filter((s) => !isJob(s) && !s.stopped && s.condition !== "complete");
+  const ready = sum(lasting, (s) => Math.min(s.healthy + s.complete, s.replicas)),
     wanted = sum(lasting, (s) => s.replicas);
   if (!lasting.length) return <small>{services.every(isJob) ? "job" : "–"}</small>;
   return (

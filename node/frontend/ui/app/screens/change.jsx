@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+// The tabs in which an app's variables, domains, images and replicas are fields.
+import { useState } from "preact/hooks";
+import { Action, isJob } from "../actions.jsx";
+import { cluster, may } from "../cluster.js";
+import { Field } from "../form.jsx";
+import { Address, Card, Check, Outside, Words } from "../widgets.jsx";
+import { ChangeForm, Value } from "./change_form.jsx";
+
+const AS_CLUSTER = ":cluster"; // as GIT_AS_CLUSTER
+
+const valuesOf = (service, key) => service.settings.filter((s) => s.key === key);
+const split = (pair) => [pair.split("=", 1)[0], pair.replace(/^[^=]*=?/, "")];
+
+/** The node recognizes passwords in settings. A value that it masks there, or that is in none, may be one. */
+function mayBeSecret(services, value) {
+  const having = services.flatMap((s) => s.settings).filter((s) => s.value.includes(value));
+  return !!value && (!having.length || having.some((s) => s.masked && !s.masked.includes(value)));
+}
+
+function InRepository({ git: { source }, children }) {
+  const { dir, files, url } = source.settings;
+  const place = [dir, files[0]].filter(Boolean).join("/");
+  return (
+    <p class="notice busy">
+      This app is deployed from <a href={`#/git/${source.name}`}>git</a>. {children} in the Compose file of{" "}
+      <code>{url}</code>
+      {place && ` (${place})`}, and push.
+    </p>
+  );
+}
+
+const NewVariable = ({ bind }) => (
+  <>
+    <Field label="Name" required pattern="[^\s=$]+" {...bind("name")} />
+    <Field label="Value" {...bind("value")} />
+  </>
+);
+
+/** The variables that a git source gives to the Compose files of its repository. */
+function GitVariables({ git: { source, row }, services }) {
+  const list = row === source.stack ? "env" : "preview_env";
+  const stored = source.settings[list];
+  const [typed, setTyped] = useState(null);
+  const [isShown, setShown] = useState(false);
+  const items =
+    typed ?? stored.map(split).map(([name, value]) => ({ name, value, isSecret: mayBeSecret(services, value) }));
+  const setItem = (item, fields) =>
+    setTyped(items.flatMap((i) => (i !== item ? [i] : fields ? [{ ...i, ...fields }] : [])));
+  const lines = items.filter((i) => i.name).map(({ name, value }) => `${name}=${value}`);
+  const isEditable = may("git.set");
+  const request = {
+    name: source.name,
+    settings: { ...source.settings, [list]: lines },
+    // The token of a login link expires soon, and an admin's edit must not widen a source's rights.
+    run_as: cluster.session.role === "admin" ? source.owner || AS_CLUSTER : "",
+  };
+  return (
+    <Card
+      title={list === "env" ? "Variables of the git source" : "Variables of all previews"}
+      beside={
+        items.some((i) => i.isSecret) && (
+          <Check value={isShown} set={setShown}>
+            Show values
+          </Check>
+        )
+      }
+    >
+      <div class="pad" role="group" aria-label="Variables of the git source">
+        <small>
+          {"The Compose file uses them as ${NAME}. They are stored unencrypted, and viewers can read them."}
+        </small>
+        {items.map((item, i) => (
+          <div key={i} class="setting">
+            {item.isNew ? (
+              <div class="pair">
+                <NewVariable bind={(key) => ({ value: item[key], set: (value) => setItem(item, { [key]: value }) })} />
+              </div>
+            ) : (
+              <Value
+                label={item.name}
+                value={item.value}
+                isHidden={item.isSecret && !isShown}
+                readOnly={!isEditable}
+                set={(value) => setItem(item, { value })}
+              />
+            )}
+            {isEditable && (
+              <button aria-label={`Remove ${item.name || "the new variable"}`} onClick={() => setItem(item, null)}>
+                Remove
+              </button>
+            )}
+          </div>
+        ))}
+        {isEditable && (
+          <div class="tools">
+            <button onClick={() => setTyped([...items, { name: "", value: "", isNew: true }])}>Add a variable</button>
+            <Action
+              primary
+              verb="git.set"
+              label="Save"
+              subject={`the variables of ${source.name}`}
+              disabled={JSON.stringify(lines) === JSON.stringify(stored)}
+              request={request}
+              after={() => setTyped(null)}
+            >
+              Deploys the newest commit again with these variables.
+              {!request.run_as &&
+                " From now on, the source deploys with the rights of your token, and stops when that expires."}
+            </Action>
+          </div>
+        )}
+      </div>
+    </Card>
+  );
+}
+
+function variableGroups(services, project) {
+  const inputs = (project?.inputs() ?? []).map(([name, value]) => ({
+    field: { kind: "input", name },
+    label: `\${${name}}`,
+    value,
+    isSecret: mayBeSecret(services, value),
+  }));
+  const rowsOf = (service) =>
+    valuesOf(service, "environment").map((setting) => {
+      const [name, value] = split(setting.value);
+      const field = { kind: "variable", service: service.short, name };
+      return {
+        field,
+        label: name,
+        subject: `${name} from ${service.short}`,
+        value,
+        isSecret: !!setting.masked,
+        isRemovable: true,
+      };
+    });
+  return [
+    ...services.map((s) => ({ title: s.short, service: s.short, rows: rowsOf(s) })),
+    { title: "Other variables of the Compose file", rows: inputs },
+  ];
+}
+
+const ADD_VARIABLE = {
+  noun: "variable",
+  Fields: NewVariable,
+  edit: ({ service, name, value = "" }) => ({ field: { kind: "variable", service, name }, value }),
+};
+
+export const AppVariables = (props) => (
+  <ChangeForm
+    {...props}
+    kind="variables"
+    groupsOf={variableGroups}
+    adding={ADD_VARIABLE}
+    inGit={(services) => (
+      <>
+        <InRepository git={props.git}>To change what a service gets, edit its environment</InRepository>
+        <GitVariables git={props.git} services={services} />
+      </>
+    )}
+  />
+);
+
+// A new domain for the port of the first one is another name for that, so it must not get around its password.
+const modelOf = ({ first }, port) => (first && +port === first.port ? first.host : undefined);
+
+const ADD_DOMAIN = {
+  noun: "domain",
+  Fields: ({ bind, group }) => (
+    <>
+      <Field
+        label="New domain"
+        required
+        inputmode="url"
+        placeholder="shop.example.com"
+        hint={modelOf(group, bind("port").value) && `It gets the paths and rules of ${group.first.host}.`}
+        {...bind("host")}
+      />
+      <Field label="Container port" required type="number" min="1" max="65535" {...bind("port")} />
+    </>
+  ),
+  edit: ({ service, host = "", port }, group) => ({
+    field: { kind: "domain", service, name: "", port, like: modelOf(group, port) },
+    value: host,
+  }),
+};
+
+function domainGroup(service, routes) {
+  const own = routes.filter((route) => route.service === service.name);
+  const first = own.find((route) => !route.redirect);
+  const [listed] = [...valuesOf(service, "expose"), ...valuesOf(service, "ports")];
+  const rows = [...Map.groupBy(own, (route) => route.host)].map(([host, [route]], i) => ({
+    field: { kind: "domain", service: service.short, name: host },
+    label: `Domain ${i + 1}`,
+    subject: host,
+    value: host,
+    isRemovable: true,
+    props: { required: true, inputmode: "url" },
+    note: (
+      <>
+        <Outside url={route.url}>
+          <Address text={route.url} />
+        </Outside>{" "}
+        leads to {route.redirect || `port ${route.port}`}.{" "}
+        {route.problem && (
+          <span class="warn">
+            <Words text={route.problem} />.
+          </span>
+        )}
+      </>
+    ),
+  }));
+  const port = first?.port ?? listed?.value.match(/(\d+)(\/tcp)?(,|$)/)?.[1];
+  return { title: service.short, service: service.short, rows, first, defaults: { port } };
+}
+
+export const AppDomains = ({ routes, ...props }) => (
+  <ChangeForm
+    {...props}
+    kind="domains"
+    groupsOf={(services) => services.filter((s) => !isJob(s) && !s.migration).map((s) => domainGroup(s, routes))}
+    adding={ADD_DOMAIN}
+    inGit={() => <InRepository git={props.git}>To change a domain, edit the service’s x-wherry.ingress</InRepository>}
+  />
+);
+
+function settingsGroup(service) {
+  const { short, image, replicas, mode } = service;
+  const isAutoscaled = valuesOf(service, "x-wherry.autoscale.max").length > 0;
+  const rows = [
+    { field: { kind: "image", service: short }, label: "Image", value: image, props: { required: true } },
+    mode === "replicated" && {
+      field: { kind: "replicas", service: short },
+      label: "Replicas",
+      value: `${replicas}`,
+      props: { type: "number", min: 0, required: true },
+      ...(isAutoscaled && { locked: true, note: "Autoscaling sets this number." }),
+    },
+  ];
+  return { title: short, service: short, rows: rows.filter(Boolean) };
+}
+
+export const AppSettings = (props) => (
+  <ChangeForm
+    {...props}
+    kind="settings"
+    groupsOf={(services) => services.map(settingsGroup)}
+    inGit={() => (
+      <InRepository git={props.git}>To change an image or the replicas, edit image or deploy.replicas</InRepository>
+    )}
+  />
+);
