@@ -242,8 +242,8 @@ const struct command command_events = {
                "--audit shows the audit trail instead: only what people and tokens have done,\n"
                "including commands in containers, copied files and keys that were read. It is\n"
                "kept apart, so the events of tasks and jobs do not push it out.\n\n"
-               "With -f, follow new events from all nodes; each is shown once. TIME is 10m\n"
-               "(ago), 2026-11-27T10:00 or a Unix timestamp. --json prints one object per line.",
+               "With -f, follow new events from all nodes; each is shown once. --json prints\n"
+               "one object per line.\n\n" MOMENT_HELP,
     .examples = "  wherry cluster events shop\n"
                 "  wherry cluster events -f --filter kind=task --filter kind=node\n"
                 "  wherry cluster events --audit --filter by=ann shop\n"

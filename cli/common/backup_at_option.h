@@ -9,9 +9,8 @@
 
 #define BACKUP_TIME_HELP "latest, \"2 hours ago\", 2026-11-27 10:00, or a backup's ID"
 
-/* Parse @text as a time or a snapshot ID, and store it in @ret. NULL means "latest". A date without
- * a time means the end of that day. ret->snapshot is borrowed from @text. Pure, except that it uses
- * the local time zone. */
+/* Parse @text as a snapshot ID or as the end of a time (moment.h), and store it in @ret. NULL means
+ * "latest". ret->snapshot is borrowed from @text. Pure, except that it uses the local time zone. */
 int backup_time_parse(const char *text, int64_t now_ms, struct backup_selector *ret,
                       struct err *err);
 

@@ -10,10 +10,15 @@
 
 struct err;
 
-/* "90s", "1h30m", "2d": so long before @now_ms; "2026-11-27", "2026-11-27T10:00" or "2026-11-27
- * 10:00:05" in this machine's zone, or with "Z" or "+01:00" (RFC 3339); "1764200000": seconds since
- * 1970. To *@ret_ms, wall clock. ERR_INVALID names @option. */
+/* The sentence for the help of a command that has an option with a TIME. */
+#define MOMENT_HELP "TIME is 10m (ago), \"yesterday 22:00\" or a date: see 'wherry help formats'."
+
+/* Read @text into *@ret_ms, on the wall clock. The topic "formats" in cli/topics.c lists the
+ * spellings. A day or a minute means its start. ERR_INVALID names @option. */
 int moment_parse(const char *option, const char *text, int64_t now_ms, int64_t *ret_ms,
                  struct err *err);
+
+/* The same, but a day or a minute means its last second. Returns false if @text is no time. */
+bool moment_parse_end(const char *text, int64_t now_ms, int64_t *ret_ms);
 
 #endif

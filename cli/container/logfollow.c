@@ -28,6 +28,7 @@ struct follower;
 struct follow {
     const struct cli *cli;
     struct log_printer *printer;
+    const char *grep;
     atomic_bool stop;
     atomic_bool failed;         /* some log was not read to its end */
     struct follower *followers; /* main thread only, as all else here */
@@ -173,7 +174,8 @@ static int start_new(struct follow *follow, const struct task_list_reply *tasks,
             continue;
         if (tasks->tasks[i].earlier && tasks->tasks[i].id < follow->newest_id)
             continue; /* its node was away at the start */
-        log_source_init(&source, &tasks->tasks[i], false, 0);
+        log_source_init(&source, &tasks->tasks[i],
+                        &(struct logs_request){.grep = (char *)(uintptr_t)follow->grep});
         log_printer_expect(follow->printer, source.task);
         if (start(follow, &source, err) < 0)
             return err->code;
@@ -225,10 +227,12 @@ static int look_on(struct cli *cli, char *const *names, size_t names_n, struct f
 }
 
 int log_follow(struct cli *cli, char *const *names, size_t names_n, struct log_source *sources,
-               size_t sources_n, bool with_history, struct log_printer *printer, struct err *err)
+               size_t sources_n, bool with_history, const char *grep, struct log_printer *printer,
+               struct err *err)
 {
     struct follow follow = {.cli = cli,
                             .printer = printer,
+                            .grep = grep,
                             .with_history = with_history,
                             .history_ms = clock_boot_ms()};
     int rv = 0;

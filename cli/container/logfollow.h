@@ -22,8 +22,9 @@ int log_tasks_list(struct cli *cli, char *const *names, size_t names_n, bool all
 
 /* Follow @sources (heap memory, taken over) and tasks that come later, until nothing of @names is
  * left or no member answers any more. @with_history also finds those that were too short-lived to
- * be listed. */
+ * be listed. Later tasks are searched for @grep, unless that is NULL. */
 int log_follow(struct cli *cli, char *const *names, size_t names_n, struct log_source *sources,
-               size_t sources_n, bool with_history, struct log_printer *printer, struct err *err);
+               size_t sources_n, bool with_history, const char *grep, struct log_printer *printer,
+               struct err *err);
 
 #endif

@@ -4,6 +4,7 @@
  * piece, so that memory does not depend on the logs' size. Then, with --follow, logfollow.c.
  */
 #include "base/base.h"
+#include "base/container/log_filter.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
@@ -26,7 +27,7 @@ struct logs_options {
     bool no_history;
     struct arg_number tail;
     bool times;
-    const char *since, *until;
+    const char *since, *until, *grep;
 };
 
 /* --- whose logs --------------------------------------------------------------------------------
@@ -76,13 +77,16 @@ int log_tasks_list(struct cli *cli, char *const *names, size_t names_n, bool all
     return 0;
 }
 
-/* How many lines the log of @task has, up to @max. A failure is reported when it is printed. */
-static int64_t count_lines(struct client *client, const struct task_info *task, int64_t max)
+/* How many lines the log of @task has, up to @wanted->tail. A failure is reported when it is
+ * printed. */
+static int64_t count_lines(struct client *client, const struct task_info *task,
+                           const struct logs_request *wanted)
 {
+    const int64_t max = wanted->tail;
     struct log_source source;
     struct err err;
     int64_t n = 0;
-    log_source_init(&source, task, true, max);
+    log_source_init(&source, task, wanted);
     while (n < max && !task->away && source.more && log_source_fill(&source, client, 0, &err) == 0)
         while (n < max && log_source_next(&source))
             n++;
@@ -93,22 +97,29 @@ static int64_t count_lines(struct client *client, const struct task_info *task, 
 /* Open a source for each of @tasks, in which the newest of a slot comes first. With --tail, an
  * earlier task only adds the lines that its successors lack. */
 static void open_sources(struct client *client, const struct logs_options *o, int64_t since_ms,
-                         const struct task_list_reply *tasks, struct log_source *sources)
+                         int64_t until_ms, const struct task_list_reply *tasks,
+                         struct log_source *sources)
 {
-    int64_t lacking = 0;
+    /* Nodes before 0.12.0 know no time range, so the printer applies it too. */
+    const struct logs_request wanted = {.has_tail = o->tail.given,
+                                        .tail = o->tail.value,
+                                        .grep = (char *)(uintptr_t)o->grep,
+                                        .since_ms = o->grep ? since_ms : 0,
+                                        .until_ms = o->grep ? until_ms : 0};
+    struct logs_request lacking = wanted;
     for (size_t i = 0, counted = 0; i < tasks->tasks_n; i++) {
         const struct task_info *t = &tasks->tasks[i];
         if (i == 0 || !str_equal(t->name, t[-1].name)) {
-            lacking = o->tail.value;
+            lacking.tail = o->tail.value;
             counted = i;
         }
         bool skipped = t->earlier && t->state_ms > 0 && t->state_ms < since_ms - LAST_LINE_MS;
         if (t->earlier && o->tail.given && !skipped) {
             for (; counted < i; counted++)
-                lacking -= count_lines(client, &tasks->tasks[counted], lacking);
-            skipped = lacking <= 0;
+                lacking.tail -= count_lines(client, &tasks->tasks[counted], &lacking);
+            skipped = lacking.tail <= 0;
         }
-        log_source_init(&sources[i], t, o->tail.given, t->earlier ? lacking : o->tail.value);
+        log_source_init(&sources[i], t, t->earlier ? &lacking : &wanted);
         sources[i].more = !skipped;
         sources[i].ended = skipped;
     }
@@ -206,7 +217,8 @@ static int say_none(const char *name, struct err *err)
 }
 
 static int print_all(struct cli *cli, const struct logs_options *o, char *const *names,
-                     size_t names_n, int64_t since_ms, struct log_printer *printer, struct err *err)
+                     size_t names_n, int64_t since_ms, int64_t until_ms,
+                     struct log_printer *printer, struct err *err)
 {
     cleanup_of(task_list_reply) struct task_list_reply tasks = {0};
     struct client *client;
@@ -221,7 +233,7 @@ static int print_all(struct cli *cli, const struct logs_options *o, char *const 
         return err->code;
     struct log_source *sources = mem_alloc(n, sizeof(*sources));
     cleanup_free struct head *heads = mem_alloc(n, sizeof(*heads));
-    open_sources(client, o, since_ms, &tasks, sources);
+    open_sources(client, o, since_ms, until_ms, &tasks, sources);
     for (size_t i = 0; i < n; i++) {
         const struct task_info *t = &tasks.tasks[i];
         heads[i].source = &sources[i];
@@ -236,7 +248,7 @@ static int print_all(struct cli *cli, const struct logs_options *o, char *const 
     print_merged(cli, client, printer, heads, n);
     client_close(client);
     if (o->follow)
-        return log_follow(cli, names, names_n, sources, n, !o->no_history, printer, err);
+        return log_follow(cli, names, names_n, sources, n, !o->no_history, o->grep, printer, err);
     for (size_t i = 0; i < n; i++) {
         print_rest(printer, &sources[i]);
         log_source_release(&sources[i]);
@@ -258,7 +270,12 @@ static bool same_stack(const char *a, const char *b)
 static void say_nothing(const struct logs_options *o, const char *name)
 {
     bool none_wanted = o->tail.given && o->tail.value == 0;
-    if (!o->follow && !none_wanted)
+    if (o->follow || none_wanted)
+        return;
+    if (o->grep)
+        cli_warn("no line of %s contains that text%s", name,
+                 o->since || o->until ? " in that time range" : "");
+    else
         cli_warn("no logs for %s%s; if it should have written some, see 'wherry why %s'", name,
                  o->since || o->until ? " in that time range" : "", name);
 }
@@ -274,6 +291,9 @@ static int run_logs(struct cli *cli, const void *options, int words_n, char **wo
     int rv = 0;
     if (o->follow && o->until)
         return err_set(err, ERR_INVALID, "--until and --follow cannot be used together");
+    if (o->grep && (!*o->grep || strlen(o->grep) > LOG_FILTER_TEXT_MAX))
+        return err_set(err, ERR_INVALID, "--grep requires a text of 1 to %d bytes",
+                       LOG_FILTER_TEXT_MAX);
     if ((o->since && moment_parse("--since", o->since, now, &since_ms, err) < 0) ||
         (o->until && moment_parse("--until", o->until, now, &until_ms, err) < 0))
         return err->code;
@@ -290,7 +310,7 @@ static int run_logs(struct cli *cli, const void *options, int words_n, char **wo
     if (rv == 0) {
         log_printer_init(&printer, o->times, n > 1 || !is_task(names[0]), several);
         log_printer_limit(&printer, since_ms, until_ms);
-        rv = print_all(cli, o, names, n, since_ms, &printer, err);
+        rv = print_all(cli, o, names, n, since_ms, until_ms, &printer, err);
         if (rv == 0 && !printer.used && n == 1 && cli->exit_status == 0)
             say_nothing(o, names[0]);
         log_printer_release(&printer);
@@ -307,11 +327,14 @@ const struct command command_logs = {
     .details = "Show the logs of services' tasks from all nodes, in chronological order. That\n"
                "includes the earlier tasks that 'wherry ps -a' lists, such as those of a failed\n"
                "update. A node that is not responding is reported on stderr, and the exit status\n"
-               "is 1 if a task may still run there. TIME is 10m (ago), 2026-11-27T10:00 or a\n"
-               "Unix timestamp. Without a name, show the stack of the Compose file here.",
+               "is 1 if a task may still run there. Without a name, show the stack of the\n"
+               "Compose file here.\n\n"
+               "--grep searches on the nodes. Its text is not a pattern, and case is ignored.\n"
+               "--tail then counts the lines that match.\n\n" MOMENT_HELP,
     .examples = "  wherry logs shop.web\n"
                 "  wherry logs -f --tail 10 shop.web shop.worker\n"
-                "  wherry logs --since 10m shop.web.2\n",
+                "  wherry logs --since 10m shop.web.2\n"
+                "  wherry logs --grep timeout --since \"yesterday 22:00\" shop\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct logs_options, ARG_FLAG, follow, 'f', "follow", NULL,
@@ -324,6 +347,8 @@ const struct command command_logs = {
                        "only show logs since this time"),
             ARG_OPTION(struct logs_options, ARG_TEXT, until, 0, "until", "TIME",
                        "only show logs until this time"),
+            ARG_OPTION(struct logs_options, ARG_TEXT, grep, 0, "grep", "TEXT",
+                       "only show lines that contain this text"),
             ARG_OPTION(struct logs_options, ARG_FLAG, times, 't', "timestamps", NULL,
                        "show timestamps"),
             ARG_END,

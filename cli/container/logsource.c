@@ -9,17 +9,18 @@ enum {
     ANSWER_MS = 20000, /* above the wait: the member asks another one */
 };
 
-void log_source_init(struct log_source *source, const struct task_info *task, bool has_tail,
-                     int64_t tail)
+void log_source_init(struct log_source *source, const struct task_info *task,
+                     const struct logs_request *wanted)
 {
     *source = (struct log_source){
         .task_id = task->id,
         .task = str_copy(task->name),
         .node = str_copy(str_or_empty(task->node)),
         .revision = task->revision,
-        .cursor = {.task_id = task->id, .has_tail = has_tail, .tail = tail},
+        .cursor = *wanted,
         .more = true,
     };
+    source->cursor.task_id = task->id;
     if (task->earlier)
         source->cursor.kept_on = source->node;
 }
@@ -52,6 +53,8 @@ int log_source_fill(struct log_source *source, struct client *client, int64_t wa
         source->ended = true;
         return 0;
     }
+    if (rv < 0 && err->reason == REASON_UNKNOWN_FIELD && source->cursor.grep)
+        return err_set(err, ERR_UNSUPPORTED, "--grep requires version 0.12 on that node");
     if (rv < 0)
         return rv;
     logjoin_add(&source->join, reply.lines.data, reply.lines.len);

@@ -3,7 +3,7 @@
  * logsource - the log of one task, line by line, wherever the task is.
  *
  *     struct log_source source;
- *     log_source_init(&source, task, has_tail, tail);
+ *     log_source_init(&source, task, wanted);
  *     log_source_fill(&source, client, wait_ms, &err)       asks the member for more
  *     while (log_source_next(&source)) … source.join.time, source.join.text …
  *
@@ -29,9 +29,10 @@ struct log_source {
     bool ended; /* nothing will ever come */
 };
 
-/* Start at the beginning, or with the last @tail lines if @has_tail. */
-void log_source_init(struct log_source *source, const struct task_info *task, bool has_tail,
-                     int64_t tail);
+/* Start to read the lines that the tail, text and time range of @wanted ask for. Its text is
+ * borrowed. */
+void log_source_init(struct log_source *source, const struct task_info *task,
+                     const struct logs_request *wanted);
 
 /* Free what @source holds. */
 void log_source_release(struct log_source *source);

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/time/clock.h"
+#include "cli/common/moment.h"
 #include "cli/text/table.h"
 
 #include <unistd.h>
@@ -16,11 +17,13 @@ enum {
 struct log_options {
     bool follow;
     struct arg_number tail;
+    const char *since, *until;
 };
 
 /* One node's log. */
 struct source {
     struct ingress_log_request request;
+    int64_t since_ms, until_ms;
     bool failed, gap; /* said already */
 };
 
@@ -46,8 +49,13 @@ static int collect(struct cli *cli, struct source *source, struct ingress_log_re
     source->request.after = steal(&reply.cursor);
     all->requests =
         mem_resize(all->requests, all->requests_n + reply.requests_n, sizeof(*all->requests));
-    for (size_t i = 0; i < reply.requests_n; i++)
-        all->requests[all->requests_n++] = reply.requests[i];
+    for (size_t i = 0; i < reply.requests_n; i++) {
+        struct access_info *a = &reply.requests[i];
+        if (a->at_ms >= source->since_ms && a->at_ms <= source->until_ms)
+            all->requests[all->requests_n++] = *a;
+        else
+            record_release(&access_info_type, a);
+    }
     reply.requests_n = 0;
     return 0;
 }
@@ -99,15 +107,22 @@ static int run_log(struct cli *cli, const void *options, int words_n, char **wor
     const struct log_options *o = options;
     cleanup_of(node_list_reply) struct node_list_reply members = {0};
     cleanup_free char *host = words_n ? ingress_host_of(words[0]) : NULL;
+    int64_t since_ms = 0, until_ms = INT64_MAX;
+    if (o->follow && o->until)
+        return err_set(err, ERR_INVALID, "--until and --follow cannot be used together");
+    if ((o->since && moment_parse("--since", o->since, clock_wall_ms(), &since_ms, err) < 0) ||
+        (o->until && moment_parse("--until", o->until, clock_wall_ms(), &until_ms, err) < 0))
+        return err->code;
     cli->stale = true; /* sites are served without a leader, too */
     if (cli_call(cli, "node.list", &(struct empty){0}, &members, err) < 0)
         return err->code;
-    size_t n = 0, tail = o->tail.given ? (size_t)o->tail.value : TAIL_DEFAULT;
+    size_t n = 0, tail = o->tail.given ? (size_t)o->tail.value : o->since ? SIZE_MAX : TAIL_DEFAULT;
     cleanup_free struct source *sources = mem_alloc(members.nodes_n, sizeof(*sources));
     for (size_t i = 0; i < members.nodes_n; i++)
         if (str_equal(members.nodes[i].status, "up"))
-            sources[n++].request =
-                (struct ingress_log_request){.node = members.nodes[i].name, .host = host};
+            sources[n++] = (struct source){.request = {.node = members.nodes[i].name, .host = host},
+                                           .since_ms = since_ms,
+                                           .until_ms = until_ms};
     int rv = show_new(cli, sources, n, tail, o->follow, err);
     while (rv == 0 && o->follow && fflush(stdout) == 0) {
         usleep(POLL_US);
@@ -120,12 +135,12 @@ static int run_log(struct cli *cli, const void *options, int words_n, char **wor
 
 const struct command ingress_log_command = {
     .name = "log",
-    .usage = "[-f] [-n N] [--json] [HOST]",
+    .usage = "[-f] [-n N] [--since TIME] [--until TIME] [--json] [HOST]",
     .summary = "show recent requests",
     .details = "Show the time, node, client, request, status, size, duration and the task that\n"
                "handled each request. Each node keeps about 2,000 requests in memory and writes\n"
                "none to disk unless you run 'wherry ingress set --access-log syslog'. With -f,\n"
-               "--json prints one object per line.",
+               "--json prints one object per line.\n\n" MOMENT_HELP,
     .examples = "  wherry ingress log -f\n"
                 "  wherry ingress log -n 20 shop.example.com\n",
     .options =
@@ -133,7 +148,11 @@ const struct command ingress_log_command = {
             ARG_OPTION(struct log_options, ARG_FLAG, follow, 'f', "follow", NULL,
                        "follow new requests"),
             ARG_OPTION(struct log_options, ARG_NUMBER, tail, 'n', "tail", "N",
-                       "start with the last N requests (default 100)"),
+                       "start with the last N requests (default 100, or all with --since)"),
+            ARG_OPTION(struct log_options, ARG_TEXT, since, 0, "since", "TIME",
+                       "only show requests since this time"),
+            ARG_OPTION(struct log_options, ARG_TEXT, until, 0, "until", "TIME",
+                       "only show requests until this time"),
             ARG_END,
         },
     .options_size = sizeof(struct log_options),

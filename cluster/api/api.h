@@ -631,6 +631,11 @@ struct logs_request {
     int64_t wait_ms; /* wait for more, at most 30000 */
     char *kept_on;   /* the member whose logs.kept named the task; "" for those of task.list */
     bool only_run;   /* read just the last @tail lines of @run */
+    /* Only lines with this text, in this time range (base/container/log_filter.h); "" and 0 set no
+     * limit. @tail counts those lines. A reply may have none although there is more. */
+    char *grep;
+    int64_t since_ms;
+    int64_t until_ms;
 } RECORD(logs_request);
 
 /* List the earlier tasks whose logs @node still has. */
@@ -646,7 +651,7 @@ struct logs_reply {
     int64_t file;
     int64_t offset;
     bool more;  /* there is more to read now */
-    bool ended; /* the task is gone or will never write again */
+    bool ended; /* the task is gone, or will write nothing more that was asked for */
 } RECORD(logs_reply);
 
 /* --- images of one member ------------------------------------------------------------------ */

@@ -108,7 +108,9 @@ await test("logs of all replicas come in time order and go on; markup in logs an
     .waitFor();
   const times = await page.locator(".log time").evaluateAll((all) => all.map((time) => time.title));
   assert.deepEqual(times, [...times].sort());
-  await page.getByLabel("Filter logs").fill("GRÖßE");
+  await page.getByLabel("Search logs").fill("GRÖßE");
+  await page.locator(".log").getByText("GET /basket").first().waitFor({ state: "detached" });
+  await page.locator(".log[aria-busy=false]").waitFor();
   assert.deepEqual(await page.locator(".log > div > span > .c2").allTextContents(), ["green", "green", "green"]);
   assert.equal(await page.locator(".log > div").count(), 3);
   await audit("logs");

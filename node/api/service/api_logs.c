@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* logs.read: answered by the node the task is on; any other member forwards it there. */
 #include "base/base.h"
+#include "base/container/log_filter.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
 #include "node/api/api.h"
@@ -17,7 +18,8 @@
 
 enum {
     LOG_CHUNK_MAX = 256 << 10,
-    LOG_READ_MS = 100, /* between two reads for one caller: other callers' reads wake it too */
+    LOG_READ_MS = 100,   /* between two reads for one caller: other callers' reads wake it too */
+    LATE_LINE_MS = 5000, /* a line is in its file this long after its time at the latest */
     FORWARD_EXTRA_MS = 10000,
 };
 
@@ -36,6 +38,7 @@ struct log_wait {
     bool over;                         /* the caller was answered */
     int64_t next_ms;                   /* boot time of the next read */
     struct log_cursor cursor;
+    struct log_filter filter;
     struct buf lines;
     bool more;
     struct err err;
@@ -53,15 +56,19 @@ static bool task_is_over(struct daemon *d, int64_t task_id)
 
 static int read_log(struct log_wait *w, const char *id)
 {
+    struct log_filter *filter = log_filter_is_set(&w->filter) ? &w->filter : NULL;
     w->err = (struct err){0};
     if (w->request.only_run)
         return log_read_run_tail(w->runtime, id, w->request.run, w->request.tail, &w->lines,
                                  &w->err);
     if (w->request.has_tail && w->request.run == 0) {
-        if (log_seek_tail(w->runtime, id, w->request.tail, &w->cursor, &w->err) < 0)
+        if (log_seek_matches(w->runtime, id, filter, w->request.tail, &w->cursor, &w->err) < 0)
             return w->err.code;
         w->request.has_tail = false;
     }
+    if (filter)
+        return log_search(w->runtime, id, filter, &w->cursor, LOG_CHUNK_MAX, &w->lines, &w->more,
+                          &w->err);
     return log_read_cri(w->runtime, id, &w->cursor, LOG_CHUNK_MAX, &w->lines, &w->more, &w->err);
 }
 
@@ -75,6 +82,7 @@ static void work_read(void *arg)
 static void free_wait(struct log_wait *w)
 {
     buf_release(&w->lines);
+    log_filter_release(&w->filter);
     free(w);
 }
 
@@ -83,6 +91,7 @@ static void done_read(void *arg)
     struct log_wait *w = arg;
     w->reading = false;
     w->fresh = true;
+    w->ended |= w->filter.is_past;
     if (w->over)
         free_wait(w);
     else
@@ -92,7 +101,8 @@ static void done_read(void *arg)
 static void start_read(struct log_wait *w)
 {
     w->reading = true;
-    w->ended = !*w->id || task_is_over(w->daemon, w->request.task_id);
+    w->ended = !*w->id || task_is_over(w->daemon, w->request.task_id) ||
+               (w->request.until_ms > 0 && w->request.until_ms < clock_wall_ms() - LATE_LINE_MS);
     w->next_ms = clock_boot_ms() + LOG_READ_MS;
     daemon_job(w->daemon, POOL_CALLS, work_read, done_read, w);
 }
@@ -147,7 +157,8 @@ static void read_here(struct api_call *c, const struct logs_request *r,
     w->daemon = c->daemon;
     w->runtime = c->daemon->runtime;
     w->request = *r;
-    w->request.kept_on = NULL; /* borrowed */
+    w->request.kept_on = w->request.grep = NULL; /* borrowed */
+    log_filter_init(&w->filter, r->grep, r->since_ms, r->until_ms);
     w->request.tail = r->tail > 0 ? r->tail : 0;
     w->cursor = (struct log_cursor){
         .run = r->run > 0 ? r->run : 0, .file = r->file, .offset = r->offset > 0 ? r->offset : 0};
@@ -265,6 +276,11 @@ void api_logs(struct api_call *c, const void *request)
     const struct logs_request *r = request;
     struct daemon *d = c->daemon;
     struct task task;
+    if (strlen(str_or_empty(r->grep)) > LOG_FILTER_TEXT_MAX) {
+        api_fail_with(c, ERR_INVALID, "the search text is too long (limit %d bytes)",
+                      LOG_FILTER_TEXT_MAX);
+        return;
+    }
     if (*str_or_empty(r->kept_on)) {
         if (!call_elsewhere(c, r->kept_on, r, 0))
             read_kept(c, r);

@@ -11,6 +11,7 @@
 #include "runtime/container/inspect/log.h"
 
 #include "base/base.h"
+#include "base/container/log_filter.h"
 #include "base/fs/file.h"
 #include "base/reason.h"
 #include "runtime/bundle/container_record.h"
@@ -27,6 +28,8 @@ enum {
     CHUNK_MIN = 32768, /* room for the longest line the shim writes */
     CHUNK_MAX = 4 << 20,
     BLOCK = 65536,
+    SEARCHED_MAX = 8 << 20,
+    SOUGHT_MAX = 64 << 20,
     TRIMMED_MAX = 1 << 20, /* of a file that is cut: its end has to be copied */
 };
 
@@ -253,6 +256,28 @@ int log_read_cri(struct runtime *rt, const char *id, struct log_cursor *cursor, 
     return 0;
 }
 
+int log_search(struct runtime *rt, const char *id, struct log_filter *filter,
+               struct log_cursor *cursor, size_t max_bytes, struct buf *out, bool *ret_more,
+               struct err *err)
+{
+    cleanup_buf struct buf chunk = BUF_INIT;
+    bool more = true;
+    for (size_t searched = 0; more && searched < SEARCHED_MAX; searched += BLOCK) {
+        /* The next call knows nothing of a line's first parts, so try to end between lines. */
+        const size_t slack = log_filter_is_open(filter) ? 2 : 1;
+        if (out->len >= slack * max_bytes || searched >= slack * SEARCHED_MAX / 2)
+            break;
+        chunk.len = 0;
+        if (log_read_cri(rt, id, cursor, BLOCK, &chunk, &more, err) < 0)
+            return err->code;
+        log_filter_add(filter, chunk.data, chunk.len, out);
+        more &= !filter->is_past;
+    }
+    log_filter_flush(filter, out);
+    *ret_more = more;
+    return 0;
+}
+
 /* True for the last part of a line: "TIME STREAM F text". */
 static bool is_full_line(const char *line, const char *end)
 {
@@ -261,13 +286,30 @@ static bool is_full_line(const char *line, const char *end)
     return tag && tag + 1 < end && tag[1] == 'F';
 }
 
-/* Walk @file backwards. *@lines counts down with each full line; the one that makes it -1 is the
- * last not wanted, and its end is returned; -1 when the file has fewer. */
-static int64_t seek_in_file(const struct log_file *file, int64_t *lines)
+/* A walk backwards over a log. */
+struct seek {
+    int64_t lines;             /* that are still wanted */
+    struct log_filter *filter; /* NULL: each line counts */
+    int64_t bytes;             /* that the filter has looked at */
+};
+
+/* Count the record from @line to @end. Returns true if it is the last one that is not wanted. */
+static bool ends_seek(struct seek *seek, const char *line, const char *end)
+{
+    if (!seek->filter)
+        return is_full_line(line, end) && --seek->lines < 0;
+    const enum log_verdict verdict = log_filter_judge(seek->filter, line, (size_t)(end - line) - 1);
+    seek->bytes += end - line;
+    return verdict == LOG_TOO_EARLY ||
+           (verdict == LOG_MATCHES && is_full_line(line, end) && --seek->lines < 0);
+}
+
+/* Return the end of the last line of @file that is not wanted, or -1 when it has none. */
+static int64_t seek_in_file(const struct log_file *file, struct seek *seek)
 {
     cleanup_free char *block = mem_alloc(BLOCK, 1);
     int64_t end = file->size; /* everything from here on was counted */
-    while (end > 0) {
+    while (end > 0 && seek->bytes < SOUGHT_MAX) {
         int64_t from = end > BLOCK ? end - BLOCK : 0;
         ssize_t n = pread(file->fd, block, (size_t)(end - from), from);
         if (n != end - from)
@@ -279,7 +321,7 @@ static int64_t seek_in_file(const struct log_file *file, int64_t *lines)
             char *line = before ? before + 1 : block;
             if (!before && from > 0)
                 break;
-            if (stop > line && stop[-1] == '\n' && is_full_line(line, stop) && --*lines < 0)
+            if (stop > line && stop[-1] == '\n' && ends_seek(seek, line, stop))
                 return from + (stop - block);
             stop = line;
             if (stop == block)
@@ -293,6 +335,13 @@ static int64_t seek_in_file(const struct log_file *file, int64_t *lines)
 int log_seek_tail(struct runtime *rt, const char *id, int64_t lines, struct log_cursor *cursor,
                   struct err *err)
 {
+    return log_seek_matches(rt, id, NULL, lines, cursor, err);
+}
+
+int log_seek_matches(struct runtime *rt, const char *id, struct log_filter *filter, int64_t lines,
+                     struct log_cursor *cursor, struct err *err)
+{
+    struct seek seek = {.lines = lines, .filter = filter};
     cleanup_close int dir_fd = open_logs(rt, id, err);
     if (dir_fd < 0)
         return dir_fd;
@@ -303,7 +352,7 @@ int log_seek_tail(struct runtime *rt, const char *id, int64_t lines, struct log_
         struct run_files files;
         open_run(dir_fd, runs[i], &files);
         for (size_t f = files.n; f-- > 0;) {
-            int64_t offset = seek_in_file(&files.file[f], &lines);
+            int64_t offset = seek_in_file(&files.file[f], &seek);
             if (offset >= 0) {
                 place =
                     (struct log_cursor){.run = runs[i], .file = files.file[f].id, .offset = offset};
@@ -321,13 +370,14 @@ int log_read_run_tail(struct runtime *rt, const char *id, int64_t run, int64_t l
 {
     cleanup_close int dir_fd = open_logs(rt, id, err);
     struct run_files files;
+    struct seek seek = {.lines = lines};
     int64_t offset = -1;
     if (dir_fd < 0)
         return dir_fd;
     open_run(dir_fd, run, &files);
     size_t first = files.n;
     while (first > 0 && offset < 0)
-        offset = seek_in_file(&files.file[--first], &lines);
+        offset = seek_in_file(&files.file[--first], &seek);
     for (size_t f = first; f < files.n; f++) {
         struct log_cursor cursor = {.offset = f == first && offset > 0 ? offset : 0};
         read_lines(&files.file[f], &cursor, BLOCK, true, out);

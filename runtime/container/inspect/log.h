@@ -15,6 +15,7 @@
 
 struct buf;
 struct err;
+struct log_filter;
 struct runtime;
 
 /* Where a reader is. Zeroed: at the beginning of the oldest run kept. */
@@ -32,6 +33,17 @@ int log_read_cri(struct runtime *rt, const char *id, struct log_cursor *cursor, 
 /* Place @cursor so that reading yields the last @lines lines of all runs kept. */
 int log_seek_tail(struct runtime *rt, const char *id, int64_t lines, struct log_cursor *cursor,
                   struct err *err);
+
+/* As log_read_cri(), but append only what passes @filter. A call looks at no more than 8 MiB, so it
+ * may append nothing although there is more. Nothing is more once the filter's range is past. */
+int log_search(struct runtime *rt, const char *id, struct log_filter *filter,
+               struct log_cursor *cursor, size_t max_bytes, struct buf *out, bool *ret_more,
+               struct err *err);
+
+/* As log_seek_tail(), but count only the lines that pass @filter, which may be NULL. If those are
+ * not within the last 64 MiB, @cursor is placed at the beginning. */
+int log_seek_matches(struct runtime *rt, const char *id, struct log_filter *filter, int64_t lines,
+                     struct log_cursor *cursor, struct err *err);
 
 /* Append the last @lines lines of @run in CRI format, but at most 64 KiB from each of its files.
  * Appends nothing if that run is no longer kept. */

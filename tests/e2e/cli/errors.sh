@@ -127,7 +127,7 @@ a word too few                   | a# wherry exec web                        | 2
 a word too many                  | a# wherry node pause n1 n2                 | 2 | unexpected argument 'n2'; usage: wherry node pause
 a duration with a blank          | a# wherry deploy --timeout '5 min'        | 2 | such as 30s, 5m, 1h30m or 30d, not '5 min'
 a duration without a unit        | a# wherry deploy --timeout 30             | 2 | such as 30s*not '30'
-a time of day                    | a# wherry logs --since yesterday web      | 2 | a time such as 10m (ago)*not 'yesterday'
+a day of the week                | a# wherry logs --since wednesday web      | 2 | a time such as 10m (ago)*not 'wednesday'
 no number                        | a# wherry logs -n all web                 | 2 | option -n requires a number, not 'all'
 a slip in the settings           | a# WHERRY_CONFIG=settings wherry ls       | 2 | settings:2:1: unknown key 'timeot' (did you mean 'timeout'?)
 no daemon                        | a# wherry ls                              | 7 | cannot connect to the daemon*start it with 'wherry node run'

@@ -129,6 +129,9 @@ followed_all() { [ "$(sort "$followed" | xargs)" = "broken goodbye hello hello" 
 test_case "-f shows each line once across a failed update" wait_for 60 "four lines" followed_all
 kill -TERM "$follower"
 test_case "and the log still has them afterwards" [ "$(w 1 logs shop.web.1 | xargs)" = "hello goodbye broken hello" ]
+test_case "--grep searches earlier tasks too" outputs broken w 1 logs --grep BROKE shop.web.1
+test_case "--tail counts the lines that match" outputs "hello hello" eval "w 1 logs --grep hello --tail 2 shop.web.1 | xargs"
+test_case "it keeps to a time range" shows "no line of shop.web.1 contains" w 1 logs --grep hello --until yesterday shop.web.1
 
 file=$(compose jobs <<'YAML'
 services:

@@ -192,6 +192,8 @@ test_case "or the site's own page" soon answers "<h1>100% back soon" 1 https://s
 w 1 ingress resume shop.test >/dev/null
 test_case "until it is resumed" soon status_is 200 2 "https://shop.test/one?token=x"
 test_case "the log has who asked what, and the task" soon shows "n2 $client GET shop.test/one 200 [0-9]+B [0-9]+ms shop.next.1$" w 1 ingress log shop.test
+test_case "it can be limited to a time range" eval "prints /one w 1 ingress log --since '2 hours ago' shop.test &&
+    lacks /one w 1 ingress log --until yesterday shop.test && lacks /one w 1 ingress log --since now shop.test"
 WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock "${as_host_root[@]}" "$WHERRY" ingress log -f news.test >"$LAB_RUN/followed" 2>&1 &
 follower=$!
 for path in first second; do

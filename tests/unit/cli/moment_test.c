@@ -40,13 +40,22 @@ static void times_are_read(void **state)
     assert_int_equal(parse("2025-11-27 01:33:20"), now_ms);
     assert_int_equal(parse("2025-11-27T01:33"), now_ms - 20000);
     assert_int_equal(parse("2025-11-27"), now_ms - (3600 + 33 * 60 + 20) * 1000);
+    assert_int_equal(parse("now"), now_ms);
+    assert_int_equal(parse("2 hours ago"), parse("2h"));
+    assert_int_equal(parse("1:33"), now_ms - 20000);
+    assert_int_equal(parse("yesterday"), parse("2025-11-26"));
+    assert_int_equal(parse("yesterday 22:00"), parse("2025-11-26T20:00Z"));
+    assert_int_equal(parse("yesterday 9:00"), parse("2025-11-26T07:00Z"));
 }
 
 static void what_is_none_is_refused(void **state)
 {
     (void)state;
     static const char *const texts[] = {"",
-                                        "yesterday",
+                                        "yesterday noon",
+                                        "2025-02-30",
+                                        "ago",
+                                        "25:00",
                                         "-5m",
                                         "5",
                                         "99x",

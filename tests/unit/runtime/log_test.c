@@ -4,6 +4,7 @@
  */
 #include "base/buf.h"
 #include "base/cleanup.h"
+#include "base/container/log_filter.h"
 #include "base/err.h"
 #include "base/fs/file.h"
 #include "base/mem.h"
@@ -250,6 +251,59 @@ static void test_a_kept_log_is_trimmed_from_its_beginning(void **state)
     assert_int_equal(log_bytes(&rt, "c"), line_bytes);
 }
 
+/* Return the records that pass the filter, of which there are @tail unless that is negative. */
+static char *search(const char *text, int64_t since_ms, int64_t until_ms, int64_t tail,
+                    int *ret_calls)
+{
+    struct buf found = BUF_INIT;
+    struct log_cursor cursor = {0};
+    *ret_calls = 0;
+    for (bool more = true; more; ++*ret_calls) {
+        cleanup_buf struct buf out = BUF_INIT;
+        struct log_filter filter;
+        log_filter_init(&filter, text, since_ms, until_ms);
+        if (tail >= 0 && *ret_calls == 0)
+            assert_int_equal(log_seek_matches(&rt, "c", &filter, tail, &cursor, &err), 0);
+        assert_int_equal(log_search(&rt, "c", &filter, &cursor, 40000, &out, &more, &err), 0);
+        buf_printf(&found, "%s", out.data ?: "");
+        log_filter_release(&filter);
+    }
+    return buf_take(&found);
+}
+
+static int assert_finds(const char *text, int64_t since_ms, int64_t until_ms, int64_t tail,
+                        const char *want)
+{
+    int calls;
+    cleanup_free char *found = search(text, since_ms, until_ms, tail, &calls);
+    assert_string_equal(found, want);
+    return calls;
+}
+
+#define AT(second) "1970-01-01T00:00:0" #second ".000000000Z "
+
+static void test_search_ignores_case_and_colors_and_joins_parts(void **state)
+{
+    (void)state;
+    append("1.log", AT(1) "stdout F \033[31mÄRGER\033[0m: Ошибка\n" AT(2) "stdout P nee\n" AT(
+                        3) "stderr F hay\n" AT(4) "stdout F dle\n" AT(5) "stderr P needle\n");
+    assert_finds("ärger: оШИБКА", 0, 0, -1, AT(1) "stdout F \033[31mÄRGER\033[0m: Ошибка\n");
+    assert_finds("needle", 0, 0, -1,
+                 AT(2) "stdout P nee\n" AT(4) "stdout F dle\n" AT(5) "stderr F needle\n");
+    assert_finds("stdout", 0, 0, -1, "");
+    assert_finds("", 3000, 4000, -1, AT(3) "stderr F hay\n" AT(4) "stdout F dle\n");
+    assert_finds("", 0, 4000, 1, AT(4) "stdout F dle\n");
+}
+
+static void test_search_reaches_far_back_in_bounded_steps(void **state)
+{
+    (void)state;
+    append("1.log", AT(1) "stdout F needle 1\n" AT(2) "stdout F needle 2\n");
+    append_lines("2.log", 0, 200000);
+    assert_true(assert_finds("needle", 0, 0, 1, AT(2) "stdout F needle 2\n") > 1);
+    assert_int_equal(assert_finds("needle", 0, 1000, -1, AT(1) "stdout F needle 1\n"), 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -262,6 +316,8 @@ int main(void)
         TEST(test_pieces_are_whole_lines),
         TEST(test_garbage_ends),
         TEST(test_a_kept_log_is_trimmed_from_its_beginning),
+        TEST(test_search_ignores_case_and_colors_and_joins_parts),
+        TEST(test_search_reaches_far_back_in_bounded_steps),
         TEST(test_tail),
         TEST(test_tail_counts_parts_as_one),
     };

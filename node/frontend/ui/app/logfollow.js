@@ -10,6 +10,7 @@ const WORKERS = 3;
 const REST_MS = 400; // of a worker, once every task has been read
 const QUIET_MAX_MS = 4000;
 const BEHIND_MAX = 4; // full answers in a row before we skip ahead
+const FULL_BYTES = 200000; // a search also has more when it has only looked at its share
 
 export class LogFollower {
   lines = [];
@@ -18,8 +19,9 @@ export class LogFollower {
   asking = new Set();
   numbered = 0;
 
-  constructor(most, onChange) {
-    Object.assign(this, { most, onChange });
+  /** `search` has the fields `grep`, `since_ms` and `until_ms` of logs.read, where they are set. */
+  constructor(most, search, onChange) {
+    Object.assign(this, { most, search, onChange });
     for (let i = 0; i < WORKERS; i++) this.work();
   }
 
@@ -36,7 +38,7 @@ export class LogFollower {
   }
 
   get unread() {
-    return [...this.sources.values()].filter((s) => !s.due && !s.task.away).length;
+    return [...this.sources.values()].filter((s) => !s.isRead && !s.task.away).length;
   }
 
   /** `[{node, error}]` of nodes whose lines are missing. */
@@ -67,18 +69,21 @@ export class LogFollower {
     const { task, reader } = source;
     // Earlier tasks must not shorten what is shown of the current ones, nor older ones that of newer ones.
     const sharing = [...this.sources.values()].filter((s) => !s.task.earlier || (task.earlier && s.task.id >= task.id));
-    const tail = Math.min(this.most, Math.ceil((3 * this.most) / sharing.length));
+    const tail = Math.min(this.most, this.search.grep ? Infinity : Math.ceil((3 * this.most) / sharing.length));
     this.asking.add(task.node);
     try {
       const { lines, more, ended, run, file, offset } = await call("logs.read", {
         task_id: task.id,
         kept_on: task.earlier || task.state === "stopped" ? task.node : "",
+        ...this.search,
         ...(source.cursor ?? { has_tail: true, tail }),
       });
       const taken = [...reader.take(fromHex(lines)), ...(ended || !lines ? reader.flush() : [])];
       source.error = null;
       source.cursor = { run, file, offset };
-      source.behind = more ? source.behind + 1 : 0;
+      const isSearching = more && !source.isRead && Object.keys(this.search).length > 0;
+      source.isRead = !isSearching;
+      source.behind = more && !isSearching && lines.length > 2 * FULL_BYTES ? source.behind + 1 : 0;
       if (source.behind > BEHIND_MAX && taken.length) {
         const text = "… lines skipped: output is too fast to follow. Run 'wherry logs' to see all of it.";
         taken.push({ time: taken.at(-1).time, text, parts: [{ text, colour: 3 }] });
@@ -89,6 +94,8 @@ export class LogFollower {
       this.add(task, taken);
     } catch (error) {
       source.error = error.code !== "ERR_NOTFOUND" && error;
+      if (error.reason === "unknown_field") error.message = "searching requires version 0.12 on that node";
+      source.isRead = true;
       source.due = Date.now() + QUIET_MAX_MS;
     }
     this.asking.delete(task.node);
