@@ -80,13 +80,20 @@ export function refused(error) {
   update({ session: null, dialog: null, refusal: isOver && isLogin ? LOGIN_OVER : error.message });
 }
 
+/** An admin may change a user who is logged in. */
+async function followRights() {
+  const session = await call("cluster.session");
+  if (session.role !== cluster.session.role || `${session.stacks}` !== `${cluster.session.stacks}`)
+    update({ session, verbs: (await call("page.rights")).verbs });
+}
+
 async function follow() {
   for (let failures = 0; ;) {
     try {
       if (!failures) await waitForChange();
       await visible();
       const began = Date.now();
-      await read();
+      await Promise.all([read(), cluster.session.is_login && followRights()]);
       failures = 0;
       findNewer();
       await sleep(Math.min(3000, 400 + 4 * (Date.now() - began))); // a busy node is asked less often

@@ -39,6 +39,7 @@ const SECTIONS = {
     ["Graphs", headed(lazy("Graphs")), "usage.history"],
     ["Logs", headed(Logs), "logs.read"],
     ["Events", headed(Events), "event.list"],
+    ["Audit trail", headed(() => <Events audit />), "event.list", { id: "audit" }],
     ["Usage", lazy("Usage"), "stack.usage"],
   ],
   Data: [
@@ -47,6 +48,8 @@ const SECTIONS = {
   ],
   Settings: [
     ["Secrets", lazy("Secrets"), "content.list"],
+    ["People", lazy("People"), "user.list"],
+    ["Registries", lazy("Registries"), "registry.list"],
     ["Notifications", lazy("Notifications"), "notify.list"],
   ],
 };

@@ -28,11 +28,12 @@ function About({ kind, object }) {
   );
 }
 
-export function Events({ name }) {
+/** With `audit`, it shows only the audit trail, which reaches further back. */
+export function Events({ name, audit }) {
   const [filter, setFilter] = useState("");
   const [least, setLeast] = useState("");
-  const [hours, setHours] = useState("24");
-  const [source, setSource] = useState("");
+  const [hours, setHours] = useState(audit ? "0" : "24");
+  const [source, setSource] = useState(audit ? "audit" : "");
   const request = () => ({ name, since_ms: +hours && Date.now() - hours * 3600000, ...(source && { audit: true }) });
   const list = useLoad((before) => readOn(request(), before), hours + source);
   const wanted = (e) =>
@@ -41,15 +42,17 @@ export function Events({ name }) {
     <>
       <div class="tools">
         <Filter label="Filter events" value={filter} set={setFilter} />
-        <Choice
-          label="Source"
-          value={source}
-          set={setSource}
-          options={[
-            ["", "Cluster events"],
-            ["audit", "Audit trail"],
-          ]}
-        />
+        {!audit && (
+          <Choice
+            label="Source"
+            value={source}
+            set={setSource}
+            options={[
+              ["", "Cluster events"],
+              ["audit", "Audit trail"],
+            ]}
+          />
+        )}
         <Choice
           label="Severity"
           value={least}

@@ -8,6 +8,8 @@ export { Git } from "./git.jsx";
 export { Graphs } from "./graphs.jsx";
 export { Ingress } from "./ingress.jsx";
 export { Notifications } from "./notifications.jsx";
+export { People } from "./people.jsx";
+export { Registries } from "./registries.jsx";
 export { Secrets } from "./secrets.jsx";
 export { UpdateImage } from "./update_image.jsx";
 export { Usage } from "./usage.jsx";
