@@ -137,7 +137,9 @@ static int remove_node(struct cli *cli, const char *name, bool force, bool yes, 
     if (cli_call(cli, "node.remove", &request, &reply, err) < 0)
         return err->code;
     int rv = 0;
-    if (!reply.done) {
+    if (reply.done) {
+        printf("Removed %s from the cluster.\n%s", name, str_or_empty(reply.warning));
+    } else {
         cleanup_free char *what = str_printf("remove %s", name);
         rv = confirm(str_or_empty(reply.warning), what, err);
         if (rv == 0)
@@ -147,33 +149,11 @@ static int remove_node(struct cli *cli, const char *name, bool force, bool yes, 
     return rv;
 }
 
-/* Whether it has held the cluster's keys: all do but witnesses. */
-static bool holds_keys(struct cli *cli, const char *name)
-{
-    struct node_info node;
-    struct err err;
-    if (cli_call(cli, "node.inspect", &(struct name_request){.name = (char *)(uintptr_t)name},
-                 &node, &err) < 0)
-        return false;
-    bool holds = !str_equal(node.role, "witness");
-    record_release(&node_info_type, &node);
-    return holds;
-}
-
 static int run_rm(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     const struct rm_options *o = options;
-    bool held = holds_keys(cli, words[0]);
     (void)words_n;
-    if (remove_node(cli, words[0], o->force, o->yes, err) < 0)
-        return err->code;
-    printf("Removed %s from the cluster.\n", words[0]);
-    if (held)
-        printf("The node had the cluster key and the CA key. Unless its disk is secure or wiped,\n"
-               "rotate both:\n\n"
-               "  wherry cluster key rotate\n"
-               "  wherry cluster ca rotate\n");
-    return 0;
+    return remove_node(cli, words[0], o->force, o->yes, err);
 }
 
 const struct command node_rm = {

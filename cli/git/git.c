@@ -124,7 +124,7 @@ static int run_sync(struct cli *cli, const void *options, int words_n, char **wo
 {
     const struct sync_options *o = options;
     (void)words_n;
-    if (cli_call(cli, "git.sync", &(struct git_sync_request){words[0], o->force},
+    if (cli_call(cli, "git.sync", &(struct git_sync_request){.name = words[0], .force = o->force},
                  &(struct empty){0}, err) < 0)
         return err->code;
     return o->detach ? 0 : git_follow(cli, words[0], err);

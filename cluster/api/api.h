@@ -298,8 +298,9 @@ struct node_list_reply {
 
 struct node_remove_request {
     char *name;
-    bool force; /* also when it is up */
-    bool yes;   /* whatever it costs */
+    bool force;   /* also when it is up */
+    bool yes;     /* whatever it costs */
+    bool dry_run; /* only say what it would cost */
 } RECORD(node_remove_request);
 
 struct node_set_request {

@@ -118,7 +118,8 @@ struct git_list_reply {
 /* Poll now, and retry a failed deploy. The reply does not wait for either. */
 struct git_sync_request {
     char *name;
-    bool force; /* deploy even after a force push or a rollback, or despite a dangerous finding */
+    bool force;   /* deploy even after a force push or a rollback, or despite a dangerous finding */
+    char *commit; /* refuse unless this is the newest commit that is known; "": any */
 } RECORD(git_sync_request);
 
 #endif

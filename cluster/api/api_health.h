@@ -7,6 +7,31 @@
 
 #include "base/record/record.h"
 
+/* Values of finding_action.kind, with the fields that each has. A client ignores other kinds. */
+#define ACTION_ROLLBACK       "rollback"       /* name */
+#define ACTION_RESUME_ROLLOUT "resume-rollout" /* name */
+#define ACTION_START          "start"          /* name */
+#define ACTION_RUN_JOB        "run-job"        /* name */
+#define ACTION_RESTORE        "restore"        /* volume; node, if the volume was lost with that */
+#define ACTION_CANCEL_RESTORE "cancel-restore" /* volume, which may also be moving */
+#define ACTION_BACK_UP        "back-up"        /* volume */
+#define ACTION_MOVE_VOLUME    "move-volume"    /* volume, and the node to move it to */
+#define ACTION_FORGET_VOLUME  "forget-volume"  /* volume, whose node has left the cluster */
+#define ACTION_REMOVE_NODE    "remove-node"    /* node */
+#define ACTION_ACTIVATE_NODE  "activate-node"  /* node */
+#define ACTION_ACCEPT_COMMIT  "accept-commit"  /* name, commit */
+#define ACTION_RESUME_GIT     "resume-git"     /* name */
+
+/* A step of a finding's advice, in a form that a program can offer. It grants no right, and the
+ * method that carries it out may still refuse. */
+struct finding_action {
+    char *kind;
+    char *name; /* a stack or a service */
+    char *volume;
+    char *node;
+    char *commit;
+} RECORD(finding_action);
+
 /* One thing that is not as it should be. */
 struct health_finding {
     char *level;     /* "broken": something does not work; "warning": it will, or could be lost;
@@ -18,6 +43,8 @@ struct health_finding {
     char *stack;     /* of a certificate: whose host it is for */
     char *reason;    /* base/reason.h; its object is @about */
     char *condition; /* of a service, in a word: "failing", "waiting"; "": as its state says */
+    struct finding_action *actions;
+    size_t actions_n;
 } RECORD(health_finding);
 
 struct health_member {

@@ -76,7 +76,8 @@ struct volume_move_request {
     char **names; /* volume names; a service or stack name stands for its volumes */
     size_t names_n;
     char *to;
-    bool force; /* replace the files of a volume of the same name on node @to */
+    bool force;   /* replace the files of a volume of the same name on node @to */
+    bool dry_run; /* reply as if the move had begun, but change nothing */
 } RECORD(volume_move_request);
 
 /* volume.replace: restore @volume from a source on @node. Set exactly one of @upload, @snapshot and

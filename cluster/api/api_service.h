@@ -6,6 +6,7 @@
 #ifndef WHERRY_CLUSTER_API_API_SERVICE_H
 #define WHERRY_CLUSTER_API_API_SERVICE_H
 
+#include "cluster/api/api_health.h"
 #include "store/model.h"
 
 /* What is done to a service by hand. "stop", "start", "restart"; "remove" it from its stack; "back"
@@ -96,6 +97,8 @@ struct why_item {
     char *cause;
     char *advice; /* what to do or look at; "" */
     char *reason; /* of @cause (base/reason.h) */
+    struct finding_action *actions;
+    size_t actions_n;
 } RECORD(why_item);
 
 struct why_reply {

@@ -186,7 +186,8 @@ enum git_action {
 struct change_git_act {
     char *name;
     enum git_action action FIELD(.newer = GIT_CANCEL, .newer_since = 12);
-    char *stack FIELD(.since = 12); /* for GIT_CANCEL: the source's own stack, or a preview */
+    char *stack FIELD(.since = 12);  /* for GIT_CANCEL: the source's own stack, or a preview */
+    char *commit FIELD(.since = 12); /* as in struct git_sync_request */
 } RECORD(change_git_act);
 
 struct git_ref {

@@ -167,30 +167,35 @@ void api_node_inspect(struct api_call *c, const void *request)
 /* --- changes -----------------------------------------------------------------------------------
  */
 
-static void on_changed(void *arg, const struct change_result *result)
-{
-    struct node_change_reply reply = {.done = true};
-    if (result->err.code != 0)
-        api_fail(arg, &result->err);
-    else
-        api_reply(arg, &reply);
-}
-
-/* The removal of this very member: the leader cuts it off before the answer is out. */
-struct own_removal {
+/* A call of node.remove. */
+struct removal {
     struct api_call *call;
-    struct change_result result;
+    bool had_keys;
+    struct change_result result; /* while this node waits to learn of its own removal */
 };
 
+static void on_removed(void *arg, const struct change_result *result)
+{
+    static char rotate[] =
+        "The node had the cluster key and the CA key. Unless its disk is secure or wiped, run "
+        "'wherry cluster key rotate' and 'wherry cluster ca rotate'.\n";
+    cleanup_free struct removal *removal = arg;
+    if (result->err.code != 0)
+        api_fail(removal->call, &result->err);
+    else
+        api_reply(removal->call, &(struct node_change_reply){
+                                     .done = true, .warning = removal->had_keys ? rotate : NULL});
+}
+
+/* The leader cuts this node off before the answer to its own removal is out. */
 static bool poll_own_removal(void *arg, bool last)
 {
-    struct own_removal *removal = arg;
+    struct removal *removal = arg;
     if (removal->call->daemon->removed)
         removal->result.err.code = 0;
     else if (removal->result.err.code == ERR_UNKNOWN && !last)
         return false;
-    on_changed(removal->call, &removal->result);
-    free(removal);
+    on_removed(removal, &removal->result);
     return true;
 }
 
@@ -200,23 +205,9 @@ static void on_own_removal(void *arg, const struct change_result *result)
         LEARN_MS =
             10000 /* a member that is cut off asks whether it still is one (detect_own_removal.h) */
     };
-    struct own_removal removal = {.call = arg, .result = {.err = result->err}};
-    waiters_add(removal.call->daemon->waiters, LEARN_MS, poll_own_removal,
-                mem_copy(&removal, sizeof(removal)));
-}
-
-/* Make the change, unless it costs something that was not agreed to. */
-static void change_or_warn(struct api_call *c, const struct buf *warning, enum change_kind kind,
-                           const void *body, propose_cb cb)
-{
-    if (warning->len) {
-        api_reply(c, &(struct node_change_reply){.warning = warning->data});
-        return;
-    }
-    if (api_may_change(c, (int)kind, body))
-        propose_request(c->daemon->member->propose, &c->caller, kind, body,
-                        c->has_request_id ? c->request_id : NULL, c->begin, PROPOSE_TIMEOUT_MS, cb,
-                        c);
+    struct removal *removal = arg;
+    removal->result.err = result->err;
+    waiters_add(removal->call->daemon->waiters, LEARN_MS, poll_own_removal, removal);
 }
 
 /* A call of node.set. */
@@ -330,9 +321,15 @@ void api_node_remove(struct api_call *c, const void *request)
     if (!api_get_node(c, r->name, &node))
         return;
     struct change_node_remove change = {.node_id = node.id, .force = r->force};
-    if (!r->yes && (r->force || node.status == NODE_DOWN))
+    const struct removal removal = {.call = c, .had_keys = !node.witness};
+    if (r->dry_run || (!r->yes && (r->force || node.status == NODE_DOWN)))
         impact_of_loss(c->daemon, &node, &warning);
     record_release(&node_type, &node);
-    change_or_warn(c, &warning, CHANGE_NODE_REMOVE, &change,
-                   change.node_id == c->daemon->id ? on_own_removal : on_changed);
+    if (r->dry_run || warning.len > 0)
+        api_reply(c, &(struct node_change_reply){.warning = warning.data});
+    else if (api_may_change(c, CHANGE_NODE_REMOVE, &change))
+        propose_request(c->daemon->member->propose, &c->caller, CHANGE_NODE_REMOVE, &change,
+                        c->has_request_id ? c->request_id : NULL, c->begin, PROPOSE_TIMEOUT_MS,
+                        change.node_id == c->daemon->id ? on_own_removal : on_removed,
+                        mem_copy(&removal, sizeof(removal)));
 }

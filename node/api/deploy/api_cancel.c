@@ -105,7 +105,7 @@ void api_stack_cancel(struct api_call *c, const void *request)
     const bool has_deploy = c->from == 0 &&
                             store_find(d->store, TABLE_GIT_STACK, stack, &row) == 0 &&
                             caller_holds(&c->caller, row.source) && git_stack_is_under_way(&row);
-    const struct change_git_act change = {row.source, GIT_CANCEL, row.name};
+    const struct change_git_act change = {row.source, GIT_CANCEL, .stack = row.name};
     if (has_deploy && !api_may_change(c, CHANGE_GIT_ACT, &change))
         return;
     struct canceling *w = mem_alloc(1, sizeof(*w));

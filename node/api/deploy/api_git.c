@@ -476,7 +476,10 @@ static void act(struct api_call *c, const struct name_request *r, enum git_actio
 void api_git_sync(struct api_call *c, const void *request)
 {
     const struct git_sync_request *r = request;
-    act(c, &(struct name_request){r->name}, r->force ? GIT_FORCE : GIT_SYNC);
+    api_propose(c, CHANGE_GIT_ACT,
+                &(struct change_git_act){.name = r->name,
+                                         .action = r->force ? GIT_FORCE : GIT_SYNC,
+                                         .commit = r->commit});
 }
 
 void api_git_pause(struct api_call *c, const void *request)

@@ -65,6 +65,15 @@ static void add(struct asking *a, char *object, const char *node, const char *st
                                                  .advice = str_copy(advice)};
 }
 
+static void add_finding(struct asking *a, char *object, const char *state,
+                        const struct health_finding *f)
+{
+    const size_t at = a->reply.items_n;
+    add(a, object, "", state, reason_parse(f->reason), str_copy(f->text), f->advice);
+    for (size_t i = 0; i < f->actions_n && at < a->reply.items_n; i++)
+        record_copy(&finding_action_type, &f->actions[i], &LIST_ADD(a->reply.items[at].actions));
+}
+
 static const struct node *node_of(const struct asking *a, int64_t id)
 {
     for (size_t i = 0; i < a->view.nodes_n; i++)
@@ -92,8 +101,7 @@ static void add_findings(struct asking *a, const struct service *s,
         bool tasks_stopped = reason == REASON_STOPPED && !s->stopped;
         if (str_equal(f->kind, "service") && str_equal(f->about, title) &&
             (f->condition || tasks_stopped || !str_equal(f->level, FINDING_NOTE)))
-            add(a, str_copy(title), "", f->condition ? f->condition : f->level, reason,
-                str_copy(f->text), f->advice);
+            add_finding(a, str_copy(title), f->condition ? f->condition : f->level, f);
     }
 }
 
@@ -315,8 +323,7 @@ static void look_at_volumes(struct asking *a)
     for (size_t i = 0; i < findings.findings_n; i++) {
         const struct health_finding *f = &findings.findings[i];
         if (!str_equal(f->level, FINDING_NOTE))
-            add(a, str_copy(f->about), "", f->level, reason_parse(f->reason), str_copy(f->text),
-                f->advice);
+            add_finding(a, str_copy(f->about), f->level, f);
     }
 }
 
@@ -326,8 +333,7 @@ static void look_at_quotas(struct asking *a)
     diagnose_quotas(a->store, a->caller, a->name.stack, &findings);
     for (size_t i = 0; i < findings.findings_n; i++) {
         const struct health_finding *f = &findings.findings[i];
-        add(a, str_printf("quota of %s", f->about), "", f->level, reason_parse(f->reason),
-            str_copy(f->text), f->advice);
+        add_finding(a, str_printf("quota of %s", f->about), f->level, f);
     }
 }
 

@@ -24,6 +24,7 @@ struct beginning {
     struct err err;
     /* Of a move. */
     struct change_volume_move move;
+    bool dry_run;
     struct node to;
     struct store *before, *after;
     /* Of a restore. */
@@ -169,6 +170,7 @@ static int read_move(struct beginning *b, const struct volume_move_request *r)
                        VOLUME_MOVE_MAX);
     if (get_node(b->call->daemon, str_or_empty(r->to), &b->to, &b->err) < 0)
         return b->err.code;
+    b->dry_run = r->dry_run;
     b->move = (struct change_volume_move){.node_id = b->to.id, .force = r->force};
     cleanup_of(change_volume_move) struct change_volume_move named = b->move;
     for (size_t i = 0; i < r->names_n; i++)
@@ -224,14 +226,38 @@ static void work_foresee(void *arg)
     }
 }
 
+/* Begin the move in the copy of the state, and describe the operations that it has added there. */
+static void describe_dry_run(struct beginning *b)
+{
+    struct daemon *d = b->call->daemon;
+    struct offsite_restore *old, *rows;
+    size_t old_n, n;
+    store_list(b->before, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &old, &old_n);
+    foresee_apply(b->before, daemon_now_ms(d), CHANGE_VOLUME_MOVE, &b->move, &b->err);
+    store_list(b->before, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        bool is_new = true;
+        for (size_t k = 0; k < old_n; k++)
+            is_new &= old[k].id != rows[i].id;
+        if (!is_new)
+            continue;
+        restore_call_describe(b->before, &rows[i], &LIST_ADD(b->reply.restores));
+        add_interrupted(b->before, rows[i].destination, &b->reply);
+    }
+    record_free_list(&offsite_restore_type, old, old_n);
+    record_free_list(&offsite_restore_type, rows, n);
+}
+
 static void done_foresee(void *arg)
 {
     struct beginning *b = arg;
+    if (b->dry_run && b->err.code == 0)
+        describe_dry_run(b);
     store_free(b->before);
     store_free(b->after);
     if (b->err.code == 0 && (b->call->daemon->stopping || b->call->over))
         err_set(&b->err, ERR_UNAVAILABLE, "the request was canceled");
-    if (b->err.code != 0)
+    if (b->err.code != 0 || b->dry_run)
         answer_beginning(b);
     else
         propose_operation(b, CHANGE_VOLUME_MOVE, &b->move);

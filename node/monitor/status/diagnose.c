@@ -25,13 +25,14 @@ enum {
 
 static const int64_t day_ms = 86400000;
 
-void diagnose_add(struct health_reply *to, int reason, const char *level, const char *kind,
-                  const char *about, const char *advice, const char *text, ...)
+struct health_finding *diagnose_add(struct health_reply *to, int reason, const char *level,
+                                    const char *kind, const char *about, const char *advice,
+                                    const char *text, ...)
 {
     struct buf said = BUF_INIT;
     va_list args;
     if (to->findings_n == FINDINGS_MAX)
-        return;
+        return NULL;
     va_start(args, text);
     buf_vprintf(&said, text, args);
     va_end(args);
@@ -41,6 +42,17 @@ void diagnose_add(struct health_reply *to, int reason, const char *level, const 
                                                      .text = buf_take(&said),
                                                      .advice = str_copy(advice),
                                                      .reason = str_copy(reason_name(reason))};
+    return &to->findings[to->findings_n - 1];
+}
+
+void diagnose_offer(struct health_finding *finding, const char *kind, struct action_names names)
+{
+    if (finding)
+        LIST_ADD(finding->actions) = (struct finding_action){.kind = str_copy(kind),
+                                                             .name = str_copy(names.name),
+                                                             .volume = str_copy(names.volume),
+                                                             .node = str_copy(names.node),
+                                                             .commit = str_copy(names.commit)};
 }
 
 static const char *date(int64_t ms, char out[DATE_TEXT])
@@ -273,7 +285,10 @@ static void judge_down(const struct diagnose_cluster *c, size_t i, struct health
     buf_puts(&text, "down for ");
     put_duration(c->now_ms > m->since_ms ? c->now_ms - m->since_ms : 0, &text);
     put_volumes(c, c->nodes[i].id, &text);
-    diagnose_add(to, REASON_NODE_DOWN, FINDING_WARNING, "member", m->name, advice, "%s", text.data);
+    struct health_finding *f = diagnose_add(to, REASON_NODE_DOWN, FINDING_WARNING, "member",
+                                            m->name, advice, "%s", text.data);
+    if (!only)
+        diagnose_offer(f, ACTION_REMOVE_NODE, (struct action_names){.node = m->name});
 }
 
 static void judge_member(const struct diagnose_cluster *c, size_t i, struct health_reply *to)
@@ -293,12 +308,14 @@ static void judge_member(const struct diagnose_cluster *c, size_t i, struct heal
                      "it does not respond to %s: %s", c->asked, m->silence);
     else if (str_equal(m->role, "joining"))
         diagnose_add(to, REASON_NODE_JOINING, FINDING_NOTE, "member", m->name, "", "it is joining");
+    struct health_finding *inactive = NULL;
     if (str_equal(m->availability, "drain"))
-        diagnose_add(to, REASON_NODE_DRAINED, FINDING_NOTE, "member", m->name, activate,
-                     "drained: its tasks are moved to other nodes");
+        inactive = diagnose_add(to, REASON_NODE_DRAINED, FINDING_NOTE, "member", m->name, activate,
+                                "drained: its tasks are moved to other nodes");
     else if (str_equal(m->availability, "pause"))
-        diagnose_add(to, REASON_NODE_PAUSED, FINDING_NOTE, "member", m->name, activate,
-                     "paused: it gets no new tasks");
+        inactive = diagnose_add(to, REASON_NODE_PAUSED, FINDING_NOTE, "member", m->name, activate,
+                                "paused: it gets no new tasks");
+    diagnose_offer(inactive, ACTION_ACTIVATE_NODE, (struct action_names){.node = m->name});
 }
 
 static void judge_releases(const struct diagnose_cluster *c, struct health_reply *to)
@@ -337,9 +354,11 @@ static void judge_departed(const struct data_entry *data, struct health_reply *t
         advice = str_printf("join that node again; if the data is gone and no service needs it, "
                             "run 'wherry volume rm %s'",
                             v->name);
-        diagnose_add(to, REASON_VOLUME_UNAVAILABLE, FINDING_WARNING, "volume", v->name, advice,
-                     "its data was on %s, which was removed or has not joined since a restore",
-                     node);
+        struct health_finding *f = diagnose_add(
+            to, REASON_VOLUME_UNAVAILABLE, FINDING_WARNING, "volume", v->name, advice,
+            "its data was on %s, which was removed or has not joined since a restore", node);
+        if (data->users_n == 0)
+            diagnose_offer(f, ACTION_FORGET_VOLUME, (struct action_names){.volume = v->name});
     }
 }
 

@@ -34,10 +34,20 @@ enum {
         10000, /* that a member is up before what lies between it and others counts */
 };
 
-/* Add a finding with a @reason (base/reason.h): @text is a format. */
-void diagnose_add(struct health_reply *to, int reason, const char *level, const char *kind,
-                  const char *about, const char *advice, const char *text, ...)
-    __attribute__((format(printf, 7, 8)));
+/* Add a finding with a @reason (base/reason.h): @text is a format. Return the finding, which is
+ * valid until the next one is added, or NULL if there are too many. */
+struct health_finding *diagnose_add(struct health_reply *to, int reason, const char *level,
+                                    const char *kind, const char *about, const char *advice,
+                                    const char *text, ...) __attribute__((format(printf, 7, 8)));
+
+/* The fields of a struct finding_action that its kind needs. */
+struct action_names {
+    const char *name, *volume, *node, *commit;
+};
+
+/* Add an action of @kind, such as ACTION_RESTORE, to @finding, which may be NULL. Call it where the
+ * advice for that action is written. */
+void diagnose_offer(struct health_finding *finding, const char *kind, struct action_names names);
 
 /* What a member knows of itself. Strings that are NULL or "" say that there is nothing. */
 struct diagnose_self {

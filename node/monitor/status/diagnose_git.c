@@ -28,8 +28,10 @@ static void judge_source(struct store *store, const struct git_source *source, i
     struct err why;
     if (source->paused) {
         advice = str_printf("wherry git resume %s", name);
-        diagnose_add(to, REASON_GIT_PAUSED, FINDING_NOTE, KIND, name, advice,
-                     "this git source is paused, so new commits are not deployed");
+        struct health_finding *f =
+            diagnose_add(to, REASON_GIT_PAUSED, FINDING_NOTE, KIND, name, advice,
+                         "this git source is paused, so new commits are not deployed");
+        diagnose_offer(f, ACTION_RESUME_GIT, (struct action_names){.name = name});
     } else if (git_source_owner(store, source, now_ms, &owner, &why) < 0) {
         advice = str_printf("run 'wherry git set %s --as NAME' with a user or token whose rights "
                             "all who can push may have",
@@ -112,9 +114,13 @@ static void judge_stack(struct store *store, const struct git_stack *row, struct
     }
     if (row->held && *str_or_empty(row->error)) {
         cleanup_free char *accept = str_printf("push a fix, or see 'wherry git log %s'", row->name);
-        diagnose_add(to, REASON_GIT_COMMIT_HELD, is_note ? FINDING_NOTE : FINDING_WARNING, KIND,
-                     row->name, accept, "commit %.7s is held back from deployment: %s",
-                     str_or_empty(row->commit), row->error);
+        struct health_finding *f =
+            diagnose_add(to, REASON_GIT_COMMIT_HELD, is_note ? FINDING_NOTE : FINDING_WARNING, KIND,
+                         row->name, accept, "commit %.7s is held back from deployment: %s",
+                         str_or_empty(row->commit), row->error);
+        if (!is_note) /* neither a preview nor a paused source can be forced */
+            diagnose_offer(f, ACTION_ACCEPT_COMMIT,
+                           (struct action_names){.name = row->name, .commit = row->commit});
         return;
     }
     cleanup_free char *rollback = git_stack_setback(store, row);

@@ -38,14 +38,17 @@ static bool has_schedule(const struct service *job)
     return *str_or_empty(job->spec.job.schedule) != '\0';
 }
 
+/* @action is the kind of action that @advice asks for, or NULL. */
 static bool add(const struct service *job, int reason, const char *condition, const char *text,
-                const char *advice, struct health_reply *to)
+                const char *advice, const char *action, struct health_reply *to)
 {
     cleanup_free char *name = str_printf("%s.%s", job->stack, job->name);
-    size_t n = to->findings_n;
-    diagnose_add(to, reason, FINDING_WARNING, "service", name, advice, "%s", text);
-    if (to->findings_n > n)
-        to->findings[n].condition = str_copy(condition);
+    struct health_finding *f =
+        diagnose_add(to, reason, FINDING_WARNING, "service", name, advice, "%s", text);
+    if (f)
+        f->condition = str_copy(condition);
+    if (action)
+        diagnose_offer(f, action, (struct action_names){.name = name});
     return true;
 }
 
@@ -84,6 +87,7 @@ bool diagnose_job_result(const struct view *view, const struct service *job,
         find_run(view, job, INT64_MAX, 1 << JOB_SUCCEEDED | 1 << JOB_FAILED);
     cleanup_free char *text = NULL;
     cleanup_free char *advice = NULL;
+    const char *action = ACTION_RUN_JOB;
     if (ended && ended->state == JOB_FAILED) {
         text = str_printf("its last run failed: %s", str_or_empty(ended->message));
         advice = str_printf("see 'wherry logs %s.%s', and run it again with 'wherry job run %s.%s'",
@@ -94,12 +98,13 @@ bool diagnose_job_result(const struct view *view, const struct service *job,
                             "start late",
                             job->stack, job->name);
     } else if (never_finishes(view, job)) {
+        action = NULL;
         text = str_copy("its runs do not finish: each is stopped when the next one is due");
         advice = str_printf("see 'wherry logs %s.%s'; if it needs more time, change its "
                             "'schedule' or 'concurrency'",
                             job->stack, job->name);
     }
-    return text && add(job, REASON_JOB_FAILED, "failed", text, advice, to);
+    return text && add(job, REASON_JOB_FAILED, "failed", text, advice, action, to);
 }
 
 static int64_t longest_success_ms(const struct view *view, const struct service *job)
@@ -133,5 +138,5 @@ bool diagnose_job_overrun(const struct view *view, const struct service *job,
         str_printf("see 'wherry logs %s.%s', or run 'wherry job stop %s.%s'; 'x-wherry: "
                    "{deadline: 1h}' sets how long a run may take",
                    job->stack, job->name, job->stack, job->name);
-    return add(job, REASON_TIMEOUT, "degraded", text, advice, to);
+    return add(job, REASON_TIMEOUT, "degraded", text, advice, NULL, to);
 }

@@ -156,9 +156,10 @@ static void judge_failure(const struct subject *s, const struct offsite_job_info
     cleanup_free char *advice =
         str_printf("%s, and run 'wherry backup now %s'",
                    is_dump ? "fix the service or its x-wherry.backup.dump" : "fix that", job->name);
-    diagnose_add(s->to, is_dump ? REASON_DUMP_FAILED : REASON_OFFSITE_BACKUP_FAILED,
-                 FINDING_WARNING, "backup", job->name, advice, "its backup to %s failed (%s): %s",
-                 target, good, job->error);
+    struct health_finding *f = diagnose_add(
+        s->to, is_dump ? REASON_DUMP_FAILED : REASON_OFFSITE_BACKUP_FAILED, FINDING_WARNING,
+        "backup", job->name, advice, "its backup to %s failed (%s): %s", target, good, job->error);
+    diagnose_offer(f, ACTION_BACK_UP, (struct action_names){.volume = job->name});
     set_stack(s, job);
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "node/monitor/status/diagnose.h"
 #include "node/monitor/status/diagnose_offsite.h"
 #include "store/offsite/offsite_items.h"
 #include "store/offsite/offsite_restores.h"
@@ -93,15 +94,20 @@ static int64_t last_backup_ms(const struct backups *b, const struct offsite_item
 }
 
 static void put_command(const struct offsite_item *item, const struct dataset_copy *copy,
-                        int64_t age_ms, struct buf *out)
+                        int64_t age_ms, struct health_finding *f, struct buf *out)
 {
     cleanup_free char *age = diagnose_offsite_age(age_ms);
     buf_printf(out, "%s%s was backed up %s ago: ", out->len > 0 ? "; " : "", item->item, age);
-    if (item->kind == OFFSITE_FILE)
+    if (item->kind == OFFSITE_FILE) {
         buf_printf(out, "download it with 'wherry backup get %s', and deploy it", item->item);
-    else
-        buf_printf(out, "restore it with 'wherry volume restore %s --at latest%s'", item->item,
-                   offsite_item_is_slot(item->item) || !is_node_lost(copy) ? "" : " --node NODE");
+        return;
+    }
+    const bool needs_node = !offsite_item_is_slot(item->item) && is_node_lost(copy);
+    buf_printf(out, "restore it with 'wherry volume restore %s --at latest%s'", item->item,
+               needs_node ? " --node NODE" : "");
+    diagnose_offer(
+        f, ACTION_RESTORE,
+        (struct action_names){.volume = item->item, .node = needs_node ? copy->node_name : NULL});
 }
 
 static void advise(const struct backups *b, struct health_finding *f)
@@ -121,7 +127,7 @@ static void advise(const struct backups *b, struct health_finding *f)
                 continue;
             const int64_t at_ms = last_backup_ms(b, item);
             if (at_ms != 0 && n++ < NAMED_MAX)
-                put_command(item, copy, b->now_ms - at_ms, &advice);
+                put_command(item, copy, b->now_ms - at_ms, f, &advice);
         }
     if (n > NAMED_MAX)
         buf_printf(&advice, "; 'wherry backup ls' shows %zu more", n - NAMED_MAX);

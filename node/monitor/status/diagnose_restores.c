@@ -40,35 +40,39 @@ static bool is_node_down(struct store *store, int64_t id)
     return store_get(store, TABLE_NODE, id, &node) == 0 && node.status != NODE_UP;
 }
 
-static void say_about(const struct subject *s, bool is_failure, const char *level,
-                      const char *advice, const char *what, const char *detail)
+static struct health_finding *say_about(const struct subject *s, bool is_failure, const char *level,
+                                        const char *advice, const char *what, const char *detail)
 {
     const struct offsite_restore *row = s->row;
     const struct operation_words words = offsite_restore_words(row);
-    diagnose_add(s->to, is_failure ? words.failure_reason : words.reason, level,
-                 row->origin == ORIGIN_BACKUP ? "backup" : "volume", s->about, advice,
-                 "its %s %s %s", words.noun, what, detail);
+    return diagnose_add(s->to, is_failure ? words.failure_reason : words.reason, level,
+                        row->origin == ORIGIN_BACKUP ? "backup" : "volume", s->about, advice,
+                        "its %s %s %s", words.noun, what, detail);
 }
 
 static void judge_active(const struct subject *s)
 {
     const struct offsite_restore *row = s->row;
     cleanup_free char *status = offsite_restore_status(s->store, row);
+    const bool can_give_up =
+        row->origin != ORIGIN_CONVERSION || volume_is_converting(s->store, s->about);
     cleanup_free char *advice =
-        row->origin != ORIGIN_CONVERSION || volume_is_converting(s->store, s->about)
-            ? str_printf("'wherry volume %s %s' gives it up",
-                         row->fresh ? "abandon --force" : "cancel", s->about)
-            : str_copy("");
+        can_give_up ? str_printf("'wherry volume %s %s' gives it up",
+                                 row->fresh ? "abandon --force" : "cancel", s->about)
+                    : str_copy("");
     bool is_stuck =
         is_node_down(s->store, row->node_id) || (s->idle_ms > STUCK_MS && !s->others_work);
+    struct health_finding *f;
     if (*str_or_empty(row->error))
-        say_about(s, true, FINDING_WARNING, advice, "failed and is being retried:", row->error);
+        f = say_about(s, true, FINDING_WARNING, advice, "failed and is being retried:", row->error);
     else if (offsite_restore_waits_for_user(s->store, row))
-        say_about(s, false, FINDING_NOTE, advice, "is", status);
+        f = say_about(s, false, FINDING_NOTE, advice, "is", status);
     else if (is_stuck)
-        say_about(s, true, FINDING_WARNING, advice, "makes no progress:", status);
+        f = say_about(s, true, FINDING_WARNING, advice, "makes no progress:", status);
     else
-        say_about(s, false, FINDING_NOTE, advice, "is under way:", status);
+        f = say_about(s, false, FINDING_NOTE, advice, "is under way:", status);
+    if (can_give_up && !row->fresh)
+        diagnose_offer(f, ACTION_CANCEL_RESTORE, (struct action_names){.volume = s->about});
 }
 
 static void judge_diverged(const struct subject *s)
@@ -78,7 +82,8 @@ static void judge_diverged(const struct subject *s)
         str_printf("run 'wherry volume restore %s --at latest', which keeps the files as old data, "
                    "or 'wherry volume cancel %s' to go on with them",
                    s->about, s->about);
-    say_about(s, false, FINDING_WARNING, advice, "is", status);
+    diagnose_offer(say_about(s, false, FINDING_WARNING, advice, "is", status), ACTION_RESTORE,
+                   (struct action_names){.volume = s->about});
 }
 
 static void judge_failed(const struct subject *s)
@@ -90,10 +95,13 @@ static void judge_failed(const struct subject *s)
         "fix that and try again, or dismiss it with 'wherry volume cancel %s'", s->about);
     const bool is_gone = row->kind == OFFSITE_VOLUME && !offsite_item_is_slot(name) &&
                          store_find(s->store, TABLE_VOLUME, name, &volume) < 0;
+    if (s->idle_ms >= FAILED_MS || reason_parse(row->reason) == REASON_CANCELED || is_gone)
+        return;
     /* Only a backup that does not restore puts data at risk. */
-    if (s->idle_ms < FAILED_MS && reason_parse(row->reason) != REASON_CANCELED && !is_gone)
+    struct health_finding *f =
         say_about(s, true, row->origin == ORIGIN_BACKUP ? FINDING_WARNING : FINDING_NOTE, advice,
                   "failed:", str_or_empty(row->error));
+    diagnose_offer(f, ACTION_CANCEL_RESTORE, (struct action_names){.volume = s->about});
 }
 
 /* diagnose_volume_copies.h reports a conversion that has failed, for as long as that holds. */

@@ -184,7 +184,8 @@ static const struct dataset *find_lost_volume(const struct datasets *all)
     return NULL;
 }
 
-static char *advise_on_lost(const struct view *view, const struct volume *volume, const char *home)
+static char *advise_on_lost(const struct view *view, const struct volume *volume, const char *home,
+                            bool *ret_removes_home)
 {
     const struct replication *r = &volume->replication;
     const struct node *second = node_of(view, r->second_node_id);
@@ -193,6 +194,7 @@ static char *advise_on_lost(const struct view *view, const struct volume *volume
         return str_printf("it resumes when %s is back%s", home, way_out);
     if (second && r->second_state == COPY_CURRENT)
         return str_printf("it resumes when %s or %s is back", home, second->name);
+    *ret_removes_home = true;
     return str_printf("it resumes when %s is back; if it is permanently lost, run 'wherry node rm "
                       "%s' and restore the volume from a backup",
                       home, home);
@@ -212,11 +214,15 @@ static bool say_separated(const struct looked *l, const struct datasets *all,
         if (dataset_home(first) == dataset_home(data))
             continue;
         put_count(l, &count);
-        diagnose_add(to, REASON_UNSCHEDULABLE, level_of_outage(l), "service", l->name,
-                     "put them on one node with 'wherry volume move VOLUME NODE'",
-                     "%sits volumes are on different nodes: %s on %s, and %s on %s",
-                     str_or_empty(count.data), first->name, first->copies->node_name, data->name,
-                     data->copies->node_name);
+        struct health_finding *f =
+            diagnose_add(to, REASON_UNSCHEDULABLE, level_of_outage(l), "service", l->name,
+                         "put them on one node with 'wherry volume move VOLUME NODE'",
+                         "%sits volumes are on different nodes: %s on %s, and %s on %s",
+                         str_or_empty(count.data), first->name, first->copies->node_name,
+                         data->name, data->copies->node_name);
+        diagnose_offer(
+            f, ACTION_MOVE_VOLUME,
+            (struct action_names){.volume = data->name, .node = first->copies->node_name});
         set_condition(l, "waiting", to);
         return true;
     }
@@ -231,8 +237,9 @@ static void say_waits(const struct looked *l, struct health_reply *to)
         return;
     const char *home = lost ? lost->copies->node_name : NULL;
     cleanup_buf struct buf text = BUF_INIT;
+    bool removes_home = false;
     cleanup_free char *advice =
-        lost ? advise_on_lost(l->view, lost->volume, home)
+        lost ? advise_on_lost(l->view, lost->volume, home, &removes_home)
              : str_printf("run 'wherry why %s' to see the reason for each node", l->name);
     put_count(l, &text);
     if (lost) {
@@ -241,8 +248,11 @@ static void say_waits(const struct looked *l, struct health_reply *to)
         buf_puts(&text, "waiting for a node: ");
         unplaced_explain(l->waits, &text);
     }
-    diagnose_add(to, lost ? REASON_VOLUME_UNAVAILABLE : REASON_UNSCHEDULABLE, level_of_outage(l),
-                 "service", l->name, advice, "%s", text.data);
+    struct health_finding *f =
+        diagnose_add(to, lost ? REASON_VOLUME_UNAVAILABLE : REASON_UNSCHEDULABLE,
+                     level_of_outage(l), "service", l->name, advice, "%s", text.data);
+    if (removes_home)
+        diagnose_offer(f, ACTION_REMOVE_NODE, (struct action_names){.node = home});
     set_condition(l, "waiting", to);
     blame_namesake(l, l->waits->slot, 0, to);
 }
@@ -307,26 +317,39 @@ static void say_fails(const struct looked *l, struct health_reply *to)
     cleanup_free char *advice =
         paused ? str_printf("%s; deploy a fix, or run 'wherry rollback %s'", remedy, undo)
                : str_copy(remedy);
-    diagnose_add(to, paused ? REASON_ROLLOUT_PAUSED : finding_reason(cause), level_of_outage(l),
-                 "service", l->name, advice, "%s%s", text.data,
-                 paused ? "; its rollout is paused" : "");
+    struct health_finding *f = diagnose_add(
+        to, paused ? REASON_ROLLOUT_PAUSED : finding_reason(cause), level_of_outage(l), "service",
+        l->name, advice, "%s%s", text.data, paused ? "; its rollout is paused" : "");
+    if (paused)
+        diagnose_offer(f, ACTION_ROLLBACK, (struct action_names){.name = undo});
     set_condition(l, paused ? "paused" : word, to);
     if (cause == REASON_STORAGE_MISSING)
         blame_namesake(l, t->slot, t->node_id, to);
 }
 
-/* Return advice if a volume of the service waits for a node that is not in the cluster, or NULL. */
-static char *advise_on_removed_home(const struct looked *l)
+/* Returns true if a volume of the service waits for a node that is not in the cluster. */
+static bool say_home_removed(const struct looked *l, struct buf *text, struct health_reply *to)
 {
     cleanup_datasets struct datasets all = data_of(l, l->after->slot);
-    for (const struct dataset *data = all.list; data && data < all.list + all.list_n; data++)
-        if (data->volume && !volume_is_replicated(data->volume) && data->copies_n > 0 &&
-            !dataset_copy_node(data->copies))
-            return str_printf(
-                "join %s again; if its data is lost, run 'wherry volume restore %s --at latest "
-                "--node NODE', or without a backup 'wherry volume abandon %s'",
-                data->copies->node_name, data->name, data->name);
-    return NULL;
+    for (const struct dataset *data = all.list; data && data < all.list + all.list_n; data++) {
+        if (!data->volume || volume_is_replicated(data->volume) || data->copies_n == 0 ||
+            dataset_copy_node(data->copies))
+            continue;
+        cleanup_free char *advice = str_printf(
+            "join %s again; if its data is lost, run 'wherry volume restore %s --at latest "
+            "--node NODE', or without a backup 'wherry volume abandon %s'",
+            data->copies->node_name, data->name, data->name);
+        unplaced_explain(l->after, text);
+        struct health_finding *f =
+            diagnose_add(to, REASON_WAITING_FOR_DEPENDENCY, level_of_outage(l), "service", l->name,
+                         advice, "%s", text->data);
+        diagnose_offer(
+            f, ACTION_RESTORE,
+            (struct action_names){.volume = data->name, .node = data->copies->node_name});
+        set_condition(l, "waiting", to);
+        return true;
+    }
+    return false;
 }
 
 /* Waiting is a note only while its end is on the way. Returns true if it is more than that. */
@@ -343,24 +366,21 @@ static bool say_blocked(const struct looked *l, struct health_reply *to)
         set_condition(l, "waiting", to);
         return true;
     }
-    cleanup_free char *way_out = advise_on_removed_home(l);
-    if (way_out) {
-        unplaced_explain(l->after, &text);
-        diagnose_add(to, REASON_WAITING_FOR_DEPENDENCY, level_of_outage(l), "service", l->name,
-                     way_out, "%s", text.data);
-        set_condition(l, "waiting", to);
+    if (say_home_removed(l, &text, to))
         return true;
-    }
     cleanup_free char *advice =
         l->running == 0 ? diagnose_depends(l->view, l->service, &text) : NULL;
-    if (!advice) {
+    const bool is_node_missed = !advice;
+    if (is_node_missed) {
         if (l->away == 0 || l->after->waits_for_successor)
             return false;
         unplaced_explain(l->after, &text);
         advice = str_copy("bring its node back, or remove that with 'wherry node rm'");
     }
-    diagnose_add(to, REASON_WAITING_FOR_DEPENDENCY, level_of_outage(l), "service", l->name, advice,
-                 "%s", text.data);
+    struct health_finding *f = diagnose_add(to, REASON_WAITING_FOR_DEPENDENCY, level_of_outage(l),
+                                            "service", l->name, advice, "%s", text.data);
+    if (is_node_missed && l->down)
+        diagnose_offer(f, ACTION_REMOVE_NODE, (struct action_names){.node = l->down->name});
     set_condition(l, "waiting", to);
     return true;
 }
@@ -411,8 +431,11 @@ static void say_rollout(const struct looked *l, struct health_reply *to)
         cleanup_free char *advice = str_printf("run 'wherry service rollout resume %s' to "
                                                "continue, or 'wherry rollback %s' to roll back",
                                                name, undo);
-        diagnose_add(to, REASON_ROLLOUT_PAUSED, by_hand ? FINDING_NOTE : FINDING_WARNING, "service",
-                     name, advice, "its rollout is paused: %s", message);
+        struct health_finding *f =
+            diagnose_add(to, REASON_ROLLOUT_PAUSED, by_hand ? FINDING_NOTE : FINDING_WARNING,
+                         "service", name, advice, "its rollout is paused: %s", message);
+        diagnose_offer(f, ACTION_RESUME_ROLLOUT, (struct action_names){.name = name});
+        diagnose_offer(f, ACTION_ROLLBACK, (struct action_names){.name = undo});
         set_condition(l, "paused", to);
     } else if (s->rollout == ROLLOUT_ROLLED_BACK && *message && !by_hand) {
         diagnose_add(to, REASON_ROLLED_BACK, FINDING_WARNING, "service", name,
@@ -447,8 +470,9 @@ static void say_stopped(const struct looked *l, struct health_reply *to)
     cleanup_free char *start = str_printf("run 'wherry start %s'", l->name);
     switch (l->service->stop_cause) {
     case STOP_MANUAL:
-        diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", l->name, start,
-                     "stopped manually");
+        diagnose_offer(diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", l->name, start,
+                                    "stopped manually"),
+                       ACTION_START, (struct action_names){.name = l->name});
         break;
     case STOP_YIELDED:
         diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", l->name, "",

@@ -302,6 +302,18 @@ static int cancel_deploy(struct apply *apply, const struct change_git_act *chang
     return 0;
 }
 
+/* Whoever accepts the findings of one commit has not seen those of a later one. */
+static int check_commit(struct store *store, const char *name, const char *commit, struct err *err)
+{
+    cleanup_of(git_stack) struct git_stack row = {0};
+    store_find(store, TABLE_GIT_STACK, name, &row);
+    if (!*commit || str_equal(row.commit, commit))
+        return 0;
+    return err_set(err, ERR_CONFLICT,
+                   "%.7s is not the newest commit of %.64s: review the newest one instead", commit,
+                   name);
+}
+
 int apply_git_act(struct apply *apply, const struct change_git_act *change, struct err *err)
 {
     const enum git_action action = change->action;
@@ -317,6 +329,8 @@ int apply_git_act(struct apply *apply, const struct change_git_act *change, stru
     if (source.paused && (action == GIT_POLL || action == GIT_SYNC || action == GIT_FORCE))
         return err_set_reason(err, ERR_CONFLICT, REASON_GIT_PAUSED, name,
                               "git source %s is paused; run 'wherry git resume %s'", name, name);
+    if (check_commit(apply->store, name, str_or_empty(change->commit), err) < 0)
+        return err->code;
     git_stacks_of(apply->store, name, &rows, &n);
     for (size_t i = 0; i < n; i++)
         act_on_stack(apply, &source, &rows[i], action);

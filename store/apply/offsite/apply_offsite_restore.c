@@ -194,9 +194,9 @@ static int check_home(const struct volume *volume, const struct node *home,
     return err_set_reason(err, ERR_CONFLICT, REASON_VOLUME_UNAVAILABLE, volume->name,
                           "cannot restore volume %.60s: it is on %.40s, which is %s; %s",
                           volume->name, name, home->id ? "down" : "no longer in the cluster",
-                          volume_is_replicated(volume)
-                              ? "run 'wherry volume promote' first"
-                              : "to restore all of it on another node, add --node NAME");
+                          volume_is_replicated(volume) ? "run 'wherry volume promote' first"
+                          : node_id != 0 ? "another node can only get all of it, not one path"
+                                         : "to restore all of it on another node, add --node NAME");
 }
 
 static int prepare_volume(struct apply *apply, struct offsite_restore *row, int64_t node_id,

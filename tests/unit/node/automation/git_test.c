@@ -289,19 +289,24 @@ static void a_superseded_deploy_loses_its_token(void **state)
 
 static enum git_state state_after(struct world *w, enum git_action action)
 {
-    must(w, CHANGE_GIT_ACT, &(struct change_git_act){"shop", action, "shop"});
+    must(w, CHANGE_GIT_ACT, &(struct change_git_act){"shop", action, .stack = "shop"});
     cleanup_of(git_stack) struct git_stack row = get_row(w, "shop");
     return row.state;
+}
+
+static void raise_level(struct world *w)
+{
+    must(w, CHANGE_NODE_UPDATE,
+         &(struct change_node_update){
+             .node_id = 1, .set_self = true, .node = {.address = "10.0.0.1:7400", .level = 12}});
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){12});
 }
 
 static void a_canceled_commit_is_retried_by_a_sync_but_not_by_a_webhook(void **state)
 {
     struct world *w = *state;
     add_source(w);
-    must(w, CHANGE_NODE_UPDATE,
-         &(struct change_node_update){
-             .node_id = 1, .set_self = true, .node = {.address = "10.0.0.1:7400", .level = 12}});
-    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){12});
+    raise_level(w);
     report_refs(w, MAIN);
     const int64_t token = begin(w, "shop");
     assert_int_equal(state_after(w, GIT_CANCEL), GIT_FAILED);
@@ -309,6 +314,22 @@ static void a_canceled_commit_is_retried_by_a_sync_but_not_by_a_webhook(void **s
     assert_int_equal(deploy(w, "shop", "git:shop", NULL), ERR_CONFLICT);
     assert_int_equal(state_after(w, GIT_POLL), GIT_FAILED);
     assert_int_equal(state_after(w, GIT_SYNC), GIT_PENDING);
+}
+
+static void a_forced_sync_of_one_commit_is_refused_once_there_is_a_newer_one(void **state)
+{
+    struct world *w = *state;
+    add_source(w);
+    raise_level(w);
+    report_refs(w, B "\trefs/heads/main\n");
+    struct change_git_act accept = {"shop", GIT_FORCE, .commit = A};
+    assert_int_equal(submit(w, CHANGE_GIT_ACT, &accept).err.code, ERR_CONFLICT);
+    cleanup_of(git_stack) struct git_stack before = get_row(w, "shop");
+    assert_false(before.forced);
+    accept.commit = B;
+    must(w, CHANGE_GIT_ACT, &accept);
+    cleanup_of(git_stack) struct git_stack after = get_row(w, "shop");
+    assert_true(after.forced);
 }
 
 static bool has_place(struct world *w, const char *name)
@@ -441,6 +462,7 @@ int main(void)
         TEST(a_late_poll_cannot_bring_an_older_commit_back),
         TEST(a_superseded_deploy_loses_its_token),
         TEST(a_canceled_commit_is_retried_by_a_sync_but_not_by_a_webhook),
+        TEST(a_forced_sync_of_one_commit_is_refused_once_there_is_a_newer_one),
         TEST(previews_leave_a_place_for_their_production),
         TEST(a_commit_is_applied_once),
         TEST(branches_that_look_alike_get_different_stacks),

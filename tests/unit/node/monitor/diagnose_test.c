@@ -33,7 +33,8 @@ enum {
 
 static const int64_t day = 86400000;
 
-/* The findings as lines "level kind about: text -> advice", and how it is, must be @expected. */
+/* The findings as lines "level kind about: text -> advice [action]", and how it is, must be
+ * @expected. */
 static void assert_found(struct health_reply *reply, const char *health, const char *expected)
 {
     cleanup_buf struct buf out = BUF_INIT;
@@ -41,7 +42,12 @@ static void assert_found(struct health_reply *reply, const char *health, const c
     for (size_t i = 0; i < reply->findings_n; i++) {
         const struct health_finding *f = &reply->findings[i];
         buf_printf(&out, "%s %s %s: %s", f->level, f->kind, f->about, f->text);
-        buf_printf(&out, *str_or_empty(f->advice) ? " -> %s\n" : "\n", f->advice);
+        buf_printf(&out, *str_or_empty(f->advice) ? " -> %s" : "", f->advice);
+        for (const struct finding_action *a = f->actions; a && a < f->actions + f->actions_n; a++)
+            buf_printf(&out, " [%s %s%s%s%s]", a->kind, str_or_empty(a->name),
+                       str_or_empty(a->volume), *str_or_empty(a->volume) ? " " : "",
+                       str_or_empty(a->node));
+        buf_putc(&out, '\n');
     }
     assert_string_equal(str_or_empty(out.data), expected);
     assert_string_equal(reply->health, health);
@@ -220,12 +226,12 @@ static void test_cluster(void **state)
                  "cannot be the leader -> correct its clock, preferably with NTP\n"
                  "warning member n3: down for 12 minutes; it holds volumes a, c, d and 1 "
                  "more -> start its daemon, or run 'wherry node rm n3' if it is "
-                 "permanently lost\n"
+                 "permanently lost [remove-node n3]\n"
                  "warning volume f: its data was on old, which was removed or has not joined since "
                  "a restore -> join that node again; if the data is gone and no service "
-                 "needs it, run 'wherry volume rm f'\n"
+                 "needs it, run 'wherry volume rm f' [forget-volume f ]\n"
                  "note member n2: drained: its tasks are moved to other nodes -> run 'wherry node"
-                 " activate n2'\n");
+                 " activate n2' [activate-node n2]\n");
 }
 
 static void test_no_leader(void **state)
@@ -348,7 +354,7 @@ static void test_volumes_of_one_service_on_different_nodes_are_named(void **stat
     assert_found(&reply, "broken",
                  "broken service app.web: no tasks running: its volumes are on different nodes: "
                  "app_a on n1, and app_b on n2 -> put them on one node with 'wherry volume move "
-                 "VOLUME NODE'\n");
+                 "VOLUME NODE' [move-volume app_b n1]\n");
 }
 
 static void test_services(void **state)
@@ -407,15 +413,15 @@ static void test_services(void **state)
         &reply, "broken",
         "broken service app.waits: no tasks running: its volume app_data is on n2, which"
         " is down -> it resumes when n2 is back; if it is permanently lost, run "
-        "'wherry node rm n2' and restore the volume from a backup\n"
+        "'wherry node rm n2' and restore the volume from a backup [remove-node n2]\n"
         "warning service app.fails: 1 of 2 tasks running: app.fails.2 on n1 is failing: "
         "exited with 3 (tried 5 times) -> see 'wherry logs app.fails.2'\n"
         "warning service app.job: its last run failed: it took too long -> see 'wherry "
-        "logs app.job', and run it again with 'wherry job run app.job'\n"
+        "logs app.job', and run it again with 'wherry job run app.job' [run-job app.job]\n"
         "warning service app.stuck: its rollout is paused: app.stuck.1 failed -> run "
         "'wherry service rollout resume app.stuck' to continue, or 'wherry rollback app.stuck' "
-        "to roll back\n"
-        "note service app.off: stopped manually -> run 'wherry start app.off'\n"
+        "to roll back [resume-rollout app.stuck] [rollback app.stuck]\n"
+        "note service app.off: stopped manually -> run 'wherry start app.off' [start app.off]\n"
         "note service app.starts: starting\n");
 
     diagnose_all(&view, plan, "none", &reply);
