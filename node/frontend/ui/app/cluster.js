@@ -154,6 +154,10 @@ export function useLoad(load, key, every) {
 export const useCall = (verb, request, options) =>
   useLoad(() => call(verb, request, options), verb + JSON.stringify(request));
 
+/** As useCall(), but only once, so that the user confirms what was shown. It waits until there is a `request`. */
+export const usePlan = (verb, request, options) =>
+  useLoad((known) => known ?? (request ? call(verb, request, options) : null), verb + JSON.stringify(request));
+
 /** `ask(name)` for each node, three at a time: `[{node, ...reply}]`, or `{node, error}` for one that did not answer. */
 export async function askNodes(nodes, ask) {
   const answers = [];

@@ -12,6 +12,7 @@ import "./layout.css";
 import "./screens.css";
 import "./forms.css";
 import "./change.css";
+import "./data.css";
 
 const Top = ({ health }) => (
   <a class="top" href="#/">

@@ -6,7 +6,6 @@ import { Events } from "./screens/events.jsx";
 import { Logs } from "./screens/logs.jsx";
 import { Nodes } from "./screens/nodes.jsx";
 import { Overview } from "./screens/overview.jsx";
-import { Images, Volumes } from "./screens/resources.jsx";
 import { Stacks } from "./screens/stacks.jsx";
 import { Tasks } from "./screens/tasks.jsx";
 import { Head } from "./widgets.jsx";
@@ -33,7 +32,7 @@ const SECTIONS = {
   Nodes: [
     ["Nodes", Nodes, "node.list", { alias: "members" }],
     ["Tasks", headed(Tasks), "task.list"],
-    ["Images", headed(Images), "image.list"],
+    ["Images", headed(lazy("Images")), "image.list"],
   ],
   Activity: [
     ["Graphs", headed(lazy("Graphs")), "usage.history"],
@@ -44,7 +43,7 @@ const SECTIONS = {
   ],
   Data: [
     ["Backups", lazy("Backups"), "offsite.list"],
-    ["Volumes", headed(Volumes), "volume.list"],
+    ["Volumes", headed(lazy("Volumes")), "volume.list"],
   ],
   Settings: [
     ["Secrets", lazy("Secrets"), "content.list"],

@@ -7,6 +7,7 @@ import { lazy } from "../lazy.jsx";
 import { Ago, Card, Commit, Facts, Head, Tabs } from "../widgets.jsx";
 import { Egress } from "./egress.jsx";
 import { Events } from "./events.jsx";
+import { Issues, ofStack } from "./findings.jsx";
 import { GitOrigin, useGitSource } from "./git_origin.jsx";
 import { Logs } from "./logs.jsx";
 import { Newer } from "./newer.jsx";
@@ -15,13 +16,14 @@ import { Autoscaling, History, Runs, Settings, Why } from "./service.jsx";
 import { addresses, Ready, ServiceTable } from "./service_table.jsx";
 import { Tasks } from "./tasks.jsx";
 
+const Data = lazy("Data");
 const Graphs = lazy("Graphs");
 const Deploys = lazy("Deploys"),
   AppVariables = lazy("AppVariables"),
   AppDomains = lazy("AppDomains"),
   AppSettings = lazy("AppSettings");
 
-export function App({ name, tab, routes, stack: { services, state } }) {
+export function App({ name, tab, routes, health, stack: { services, state } }) {
   const one = services.find((s) => s.name === name);
   const git = useGitSource(services[0].stack);
   return (
@@ -58,6 +60,7 @@ export function App({ name, tab, routes, stack: { services, state } }) {
       {!tab && (["bad", "warn"].includes(tone(state)) || (state === "starting" && services.some((s) => s.message))) && (
         <Why name={name} />
       )}
+      {!one && !tab && <Issues health={health} concerns={ofStack(name)} />}
       {!one && git?.source && <GitOrigin {...git} />}
       {!one && git && <Quotas stack={git.source?.name ?? name} />}
       {one && (
@@ -95,6 +98,7 @@ export function App({ name, tab, routes, stack: { services, state } }) {
           Runs: one && isJob(one) && <Runs name={name} />,
           Logs: <Logs name={name} />,
           Graphs: <Graphs name={name} />,
+          Data: <Data name={name} />,
           History: one && <History name={name} />,
           Settings: one ? (
             <>

@@ -29,16 +29,18 @@ export const BackupTargets = ({ backups }) =>
     </Card>
   );
 
-/** `jobs` are those in the reply of offsite.list. */
-export function LastBackup({ jobs, volume }) {
-  const own = jobs.filter(
-    (job) => job.kind === "volume" && job.storage === volume.name && (job.node === volume.node || volume.copies?.state),
-  );
-  if (!own.length) return "not backed up";
-  return own.map((job) => (
+/** `job` is from the reply of offsite.list. */
+export const isBackupOf = (job, volume) =>
+  job.kind === "volume" && job.storage === volume.name && (job.node === volume.node || !!volume.copies?.state);
+
+/** `jobs` are those of one volume, one for each target. */
+export function LastBackup({ jobs }) {
+  if (!jobs.length) return "not backed up";
+  return jobs.map((job) => (
     <div key={job.target}>
       {job.state === "off" ? "off" : <Age ms={job.at_ms} />}{" "}
       {["failed", "overdue"].includes(job.state) && <State is={job.state} />}
+      {(job.running || job.requested) && <State is={job.running ? "in progress" : "queued"} />}
       <small>{[job.target, job.method].filter(Boolean).join(", ")}</small>
     </div>
   ));

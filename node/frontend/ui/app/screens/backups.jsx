@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Off-site backups: the targets, what is backed up to them, and how old that is.
 import { useState } from "preact/hooks";
-import { Action } from "../actions.jsx";
+import { Action, Dialog } from "../actions.jsx";
 import { may, useCall } from "../cluster.js";
 import { bytes, matches, moment, rank } from "../format.js";
 import { Card, Empty, Filter, Head, Loaded, NodeLink, State, Table, Words } from "../widgets.jsx";
 import { Age, stateOf } from "./backup_ages.jsx";
+import { BackupFiles } from "./backup_files.jsx";
 import { ShowKey, TargetForm } from "./backup_target.jsx";
-import { Restores, Snapshots } from "./restore.jsx";
+import { Operations } from "./restore.jsx";
+import { Snapshots } from "./snapshots.jsx";
 
 const JOB_TITLES = { state: "Cluster state", drill: "Restore drill", prune: "Pruning" };
 const isData = (job) => ["volume", "file"].includes(job.kind);
@@ -17,18 +19,19 @@ function jobState({ kind, state, running, requested }) {
   return state === "pending" && ["drill", "prune"].includes(kind) ? "scheduled" : state;
 }
 
-const BackUpNow = ({ label = "Back up", subject, request, children }) => (
-  <Action
-    verb="offsite.request"
-    label={label}
-    subject={subject}
+/** Backs up `names`, by default the subject, to `target` or else to all targets. */
+export const BackUpDialog = ({ subject, names = subject ? [subject] : [], target, ...props }) => (
+  <Dialog
+    {...props}
     title={`Back up ${subject ?? "everything"}`}
-    request={{ action: "backup", ...request }}
+    request={{ action: "backup", names, target }}
     result={({ skipped }) => skipped.length > 0 && skipped.map((text) => <p class="notice warn">{text}</p>)}
   >
-    {children}
-  </Action>
+    Starts the backup {target && `to ${target} `}now, whatever the schedule.
+  </Dialog>
 );
+
+export const BackUpNow = (props) => <Action as={BackUpDialog} verb="offsite.request" label="Back up" {...props} />;
 
 const TargetButtons = ({ target, name = target.name }) => (
   <div class="buttons">
@@ -79,7 +82,7 @@ function Item({ job }) {
           {job.name}
         </a>
       ) : (
-        <b>{job.storage ? job.name : JOB_TITLES[job.kind] ?? job.name}</b>
+        <b>{job.storage ? job.name : (JOB_TITLES[job.kind] ?? job.name)}</b>
       )}
       <small>
         <Words text={job.error || job.blocked || job.note} />
@@ -124,12 +127,7 @@ function Jobs({ jobs, targets }) {
             ["Next", (job) => job.due_ms > 0 && moment(job.due_ms), "wide nowrap"],
             may("offsite.request") && [
               "",
-              (job) =>
-                isData(job) && (
-                  <BackUpNow subject={job.name} request={{ target: job.target, names: [job.name] }}>
-                    Backs it up to {job.target} now.
-                  </BackUpNow>
-                ),
+              (job) => isData(job) && <BackUpNow subject={job.name} target={job.target} />,
               "actions",
             ],
           ]}
@@ -145,9 +143,7 @@ function AllBackups() {
   return (
     <>
       <Head title="Backups">
-        {targets?.length > 0 && (
-          <BackUpNow label="Back up all">Starts all backups now, whatever their schedule.</BackUpNow>
-        )}
+        {targets?.length > 0 && <BackUpNow label="Back up all" />}
         {targets && (
           <Action as={TargetForm} primary verb="offsite.set" label="Add target" title="Add target" targets={targets} />
         )}
@@ -157,7 +153,7 @@ function AllBackups() {
           targets.length ? (
             <>
               <Targets targets={targets} />
-              {may("offsite.restores") && <Restores />}
+              {may("volume.operations") && <Operations />}
               <Jobs {...{ jobs, targets }} />
             </>
           ) : (
@@ -174,4 +170,16 @@ function AllBackups() {
   );
 }
 
-export const Backups = ({ name }) => (name ? <Snapshots name={decodeURIComponent(name)} /> : <AllBackups />);
+const OneVolume = ({ name }) => (
+  <>
+    <Head title={name} above={<a href="#/backups">Backups</a>} />
+    {may("volume.operations") && <Operations concerns={(volume) => volume === name} />}
+    <Snapshots name={name} />
+  </>
+);
+
+export function Backups({ name, tab }) {
+  if (!name) return <AllBackups />;
+  const volume = decodeURIComponent(name);
+  return tab ? <BackupFiles name={volume} place={decodeURIComponent(tab)} /> : <OneVolume name={volume} />;
+}

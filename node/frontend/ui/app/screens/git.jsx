@@ -2,7 +2,7 @@
 // Stacks that are deployed from git: all sources, and one with its previews.
 import { useState } from "preact/hooks";
 import { Action, Dialog } from "../actions.jsx";
-import { cluster, may, useCall } from "../cluster.js";
+import { cluster, may, useCall, usePlan } from "../cluster.js";
 import { byName, count, matches, moment, rank, span } from "../format.js";
 import {
   Address,
@@ -20,6 +20,7 @@ import {
   Table,
   Words,
 } from "../widgets.jsx";
+import { ActionButton } from "./findings.jsx";
 import { DeployKey, GitForm, nextSteps, WebhookUrl } from "./git_form.jsx";
 import { Commits, refOf, stateOf } from "./git_origin.jsx";
 
@@ -41,6 +42,48 @@ function Sync({ subject, ...props }) {
       <Check value={force} set={setForce}>
         Deploy the newest commit even if it is held, or after a force push or a rollback
       </Check>
+    </Dialog>
+  );
+}
+
+/** Shows why `commit` is held. The node refuses to deploy it if another has been pushed since. */
+export function AcceptDialog({ name, commit, ...props }) {
+  const list = usePlan("git.list", { name });
+  const stack = list.data?.sources[0].stack;
+  const isHeld = stack?.held && stack.commit === commit;
+  const [accepted, setAccepted] = useState(false);
+  return (
+    <Dialog
+      {...props}
+      form
+      danger
+      label="Deploy"
+      title={`Deploy the held ${props.subject}`}
+      request={{ name, commit, force: true }}
+      ready={!!isHeld && accepted}
+    >
+      <Loaded from={list}>
+        {() =>
+          isHeld ? (
+            <>
+              <p>
+                <b>{name}</b>: {stack.subject}
+              </p>
+              <p class="notice bad">
+                <Words text={stack.error} />
+              </p>
+              <pre class="held-log" tabindex="0" role="group" aria-label="Output of the deploy">
+                {stack.log}
+              </pre>
+              <Check value={accepted} set={setAccepted}>
+                Accept the dangerous changes of this commit
+              </Check>
+            </>
+          ) : (
+            <p>This commit is no longer held.</p>
+          )
+        }
+      </Loaded>
     </Dialog>
   );
 }
@@ -146,6 +189,7 @@ function Source({ source }) {
     <>
       <Head title={name} state={stateOf(source)} above={ABOVE}>
         <SyncButton primary source={source} />
+        {stack.held && !source.paused && <ActionButton kind="accept-commit" name={name} commit={stack.commit} />}
         {source.paused ? (
           <Action primary verb="git.resume" label="Resume" subject={name} request={{ name }}>
             Deploys the newest commit, and follows the repository again.

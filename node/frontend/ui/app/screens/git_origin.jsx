@@ -36,9 +36,10 @@ export const Commits = ({ deployed, commit, subject }) => (
 export function GitOrigin({ source, row }) {
   const isPreview = row !== source.stack;
   const error = isPreview ? row.error || (source.state === "stopped" && source.error) : source.error;
+  const hasFinding = row.held && !isPreview && source.state === "failed"; // which the page shows with its button
   return (
     <>
-      {error && (
+      {error && !hasFinding && (
         <p class="notice bad">
           Git: <Words text={error} />
         </p>

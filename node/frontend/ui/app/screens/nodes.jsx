@@ -8,6 +8,7 @@ import { bytes, count } from "../format.js";
 import { lazy } from "../lazy.jsx";
 import { Ago, Bar, Card, Empty, Facts, Head, NodeLink, State, Table, Tabs } from "../widgets.jsx";
 import { Events } from "./events.jsx";
+import { ActionButton, Issues, ofNode } from "./findings.jsx";
 import { Tasks } from "./tasks.jsx";
 
 const Graphs = lazy("Graphs");
@@ -76,7 +77,7 @@ export function NodeTable() {
   );
 }
 
-function OneNode({ node, tab }) {
+function OneNode({ node, tab, health }) {
   const { name } = node;
   const set = (label, availability, text) =>
     node.availability !== availability &&
@@ -98,7 +99,9 @@ function OneNode({ node, tab }) {
             <Foresight request={{ action: "drain", name }} />
           </>,
         )}
+        {node.status === "down" && <ActionButton kind="remove-node" node={name} />}
       </Head>
+      <Issues health={health} concerns={ofNode(name)} />
       <Facts
         of={{
           Role: roleOf(node),
@@ -119,9 +122,9 @@ function OneNode({ node, tab }) {
   );
 }
 
-export function Nodes({ name, tab }) {
+export function Nodes({ name, tab, health }) {
   const node = cluster.nodes.find((n) => n.name === name);
-  if (node) return <OneNode node={node} tab={tab} />;
+  if (node) return <OneNode {...{ node, tab, health }} />;
   return (
     <>
       <Head title="Nodes" />

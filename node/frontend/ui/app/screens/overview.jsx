@@ -2,25 +2,13 @@
 // Is all well? If not, what is there to do?
 import { cluster } from "../cluster.js";
 import { count, tone } from "../format.js";
-import { Card, Head, Icon, Loaded, Name, NodeLink, State, Table, Words } from "../widgets.jsx";
+import { Card, Head, Icon, Loaded, State } from "../widgets.jsx";
 import { BackupTargets } from "./backup_ages.jsx";
+import { Findings } from "./findings.jsx";
 import { Newer } from "./newer.jsx";
 import { NodeTable } from "./nodes.jsx";
 import { Ready } from "./service_table.jsx";
 import { FirstStack, NewAppLink, stacksOf } from "./stacks.jsx";
-
-function Finding({ kind, about, text, advice }) {
-  const isService = cluster.services.some((s) => s.name === about);
-  const isNode = kind !== "service" && cluster.nodes.some((n) => n.name === about);
-  return (
-    <>
-      {isService ? <Name of={about} /> : isNode ? <NodeLink name={about} /> : <b>{about}</b>} <Words text={text} />
-      <small>
-        <Words text={advice} />
-      </small>
-    </>
-  );
-}
 
 function Verdict({ health, findings, services_well, services_wanted }) {
   const { nodes, nodes_up, tasks_running, losable, leader } = cluster.status;
@@ -61,17 +49,7 @@ function Verdict({ health, findings, services_well, services_wanted }) {
           </a>
         </div>
       </div>
-      {findings.length > 0 && (
-        <Table
-          kind="findings"
-          rows={findings}
-          id={(_, i) => i}
-          columns={[
-            ["Severity", (f) => <State is={f.level} />, "tight"],
-            ["Issue", (f) => <Finding {...f} />],
-          ]}
-        />
-      )}
+      <Findings findings={findings} />
     </Card>
   );
 }

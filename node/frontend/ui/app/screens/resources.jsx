@@ -6,9 +6,9 @@ import { call } from "../api.js";
 import { askNodes, cluster, useCall, useLoad } from "../cluster.js";
 import { byName, bytes, count, matches, sum } from "../format.js";
 import { Ago, Card, Filter, Loaded, Missing, NodeLink, State, Table } from "../widgets.jsx";
-import { LastBackup } from "./backup_ages.jsx";
+import { isBackupOf, LastBackup } from "./backup_ages.jsx";
 
-const EVERY_MS = 300000; // counting the size of a volume reads all its folders
+export const SIZES_EVERY_MS = 300000; // counting the size of a volume reads all its folders
 
 /** `rowsOf(answers)` gives rows with a `name`, `nodes` and `size_bytes`. `removal(row, props)` is a row's button. */
 function OnNodes({ noun, title, rowsOf, use, removal, columns = [] }) {
@@ -17,7 +17,7 @@ function OnNodes({ noun, title, rowsOf, use, removal, columns = [] }) {
   const list = useLoad(
     () => askNodes(nodes, (node) => call(`${noun}.list`, { node })),
     nodes.map((n) => n.status).join(),
-    EVERY_MS,
+    SIZES_EVERY_MS,
   );
   const rows = rowsOf(list.data ?? [])
     .filter((row) => matches(filter, row.name, ...row.nodes))
@@ -77,7 +77,7 @@ function copiesOf({ copies }) {
   return `; second copy${copies.second_node ? ` on ${copies.second_node}` : ""}: ${copies.state}${progress}${since}`;
 }
 
-function volumeUse(volume) {
+export function volumeUse(volume) {
   if (volume.old?.reason) return `old data: ${volume.old.reason}`;
   const pinned = volume.home && !volume.copies?.state ? ", pinned to this node" : "";
   return (usersOf(volume) ? `used by ${usersOf(volume)}${pinned}` : "not in use") + copiesOf(volume);
@@ -92,6 +92,21 @@ function volumeRows(answers, located) {
   ].map((v) => ({ ...v, nodes: [v.node] }));
 }
 
+export const RemoveVolume = ({ name, node, onlyOld, ...props }) => (
+  <Action
+    danger
+    typed
+    verb="volume.remove"
+    label="Remove"
+    subject={name}
+    title={`Remove ${name} from ${node}`}
+    request={{ volume: name, node, only_old: onlyOld }}
+    {...props}
+  >
+    Permanently deletes the volume and its data.
+  </Action>
+);
+
 export function Volumes() {
   const { targets = [], jobs = [] } = useCall("offsite.list").data ?? {};
   const located = useCall("volume.locate").data?.volumes ?? [];
@@ -102,20 +117,13 @@ export function Volumes() {
       rowsOf={(answers) => volumeRows(answers, located)}
       use={volumeUse}
       removal={({ name, node, ...v }, button) =>
-        !usersOf(v) &&
-        !v.away && (
-          <Action
-            {...button}
-            typed
-            subject={name}
-            title={`Remove ${name} from ${node}`}
-            request={{ volume: name, node }}
-          >
-            Permanently deletes the volume and its data.
-          </Action>
-        )
+        !usersOf(v) && !v.away && <RemoveVolume {...{ name, node }} {...button} />
       }
-      columns={targets.length ? [["Last backup", (row) => <LastBackup jobs={jobs} volume={row} />, "line"]] : []}
+      columns={
+        targets.length
+          ? [["Last backup", (row) => <LastBackup jobs={jobs.filter((job) => isBackupOf(job, row))} />, "line"]]
+          : []
+      }
     />
   );
 }

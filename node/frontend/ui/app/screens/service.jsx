@@ -7,6 +7,7 @@ import { cluster, may, useCall, useLoad } from "../cluster.js";
 import { count, moment, serviceState, span } from "../format.js";
 import { LogReader } from "../logtext.js";
 import { Address, Ago, Author, Card, Check, Diff, Loaded, Name, State, Table, Words } from "../widgets.jsx";
+import { Advice } from "./findings.jsx";
 
 /** The end of the log of a task that has failed. */
 async function lastWords(name) {
@@ -51,9 +52,7 @@ const Causes = ({ items }) => (
           <>
             <Name of={item.object} />
             {item.node && ` on ${item.node}`}: <Words text={item.cause} />
-            <small>
-              <Words text={item.advice} />
-            </small>
+            <Advice {...item} />
           </>
         ),
       ],

@@ -76,11 +76,11 @@ function AllStacks({ routes }) {
   );
 }
 
-export function Stacks({ name, tab }) {
+export function Stacks({ name, tab, health }) {
   const routes = useRoutes();
   if (!name) return <AllStacks routes={routes} />;
   const [stack] = stacksOf(cluster.services.filter((s) => within(s.name, name)));
-  if (stack) return <App {...{ name, tab, routes, stack }} />;
+  if (stack) return <App {...{ name, tab, routes, stack, health }} />;
   const service = cluster.services.find((s) => within(name, s.name));
   if (service) return <OneTask {...{ name, tab, service }} />;
   return (

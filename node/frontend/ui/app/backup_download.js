@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+// Saves one file of a backup (cluster/api/api_offsite_restore.h) among the browser's downloads.
+import { call, fromHex } from "./api.js";
+import { bytes } from "./format.js";
+
+// A link cannot carry the token, so the whole file passes through this tab's memory.
+export const DOWNLOAD_MAX = 256 << 20;
+const KEEP_MS = 60000; // for the browser to begin saving
+
+function save(name, pieces) {
+  // With this type, no browser shows the file as a page of our origin, whatever it contains.
+  const href = URL.createObjectURL(new Blob(pieces, { type: "application/octet-stream" }));
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), KEEP_MS);
+}
+
+/** Saves nothing unless the file is complete. `onProgress` gets the bytes so far, and `signal` ends the download. */
+export async function download(request, { timeout, signal, onProgress }) {
+  const { id, size_bytes } = await call("offsite.download", request, { timeout });
+  const pieces = [];
+  let offset = 0;
+  try {
+    if (size_bytes > DOWNLOAD_MAX)
+      throw new Error(
+        `This file has ${bytes(size_bytes)}, and the browser can download up to ${bytes(DOWNLOAD_MAX)}. Restore it in place, or use 'wherry backup get'.`,
+      );
+    for (let end = false; !end && offset <= size_bytes;) {
+      const piece = await call("offsite.read", { id, offset });
+      signal.throwIfAborted();
+      pieces.push(fromHex(piece.data));
+      onProgress((offset += pieces.at(-1).length));
+      end = piece.end;
+    }
+    if (offset !== size_bytes) throw new Error("The download is incomplete. Try again.");
+  } catch (error) {
+    call("offsite.read", { id, close: true }).catch(() => {}); // a node serves only a few at a time
+    throw error;
+  }
+  save(request.path.split("/").at(-1), pieces);
+}
