@@ -636,7 +636,7 @@ static void a_missed_run_is_reported_until_the_next_one_starts(void **state)
     o.view.runs_n = 1;
     assert_one(&o, "warning",
                "warning service app.web: its last run was skipped: too late -> run 'wherry job run "
-               "app.web'; 'x-wherry: {catch-up: 6h}' lets runs start late\n");
+               "app.web'; 'x-wherry: {catch-up: 6h}' lets runs start late [run-job app.web]\n");
     o.service.spec.job.catch_up_ms = -1;
     assert_one(&o, "well", "");
 }
@@ -710,7 +710,7 @@ static void a_node_whose_family_no_running_node_has_is_not_to_be_removed(void **
     diagnose_cluster(&f.c, &reply);
     assert_found(&reply, "warning",
                  "warning member n3: down for 12 minutes -> start its daemon, or run 'wherry node "
-                 "rm n3' if it is permanently lost\n");
+                 "rm n3' if it is permanently lost [remove-node n3]\n");
 }
 
 static void a_broken_wireguard_device_explains_its_missing_handshakes(void **state)

@@ -185,8 +185,13 @@ static void read_advice(void)
         diagnose_service(&view, &plan, &view.services[i], &health);
     diagnose_lost(lab.store, view.now_ms + HOUR_MS, &health);
     buf_reset(&text);
-    for (size_t i = 0; i < health.findings_n; i++)
-        buf_printf(&text, "%s: %s\n", health.findings[i].about, health.findings[i].advice);
+    for (const struct health_finding *f = health.findings;
+         f && f < health.findings + health.findings_n; f++) {
+        buf_printf(&text, "%s: %s\n", f->about, f->advice);
+        for (size_t i = 0; i < f->actions_n; i++)
+            buf_printf(&text, "[%s %s %s]", f->actions[i].kind, str_or_empty(f->actions[i].volume),
+                       str_or_empty(f->actions[i].node));
+    }
     plan_release(&plan);
     view_release(&view);
 }
@@ -200,6 +205,8 @@ static void a_lost_volume_with_a_backup_gets_its_restore_command(void **state)
     read_advice();
     assert_text_has("app_a was backed up 1h ago: restore it with 'wherry volume restore app_a --at "
                     "latest --node NODE'\n");
+    assert_text_has("[remove-node  n2][restore app_a n2]");
+    assert_null(strstr(text.data, "[restore app_b"));
     assert_text_has("app.b: it resumes when n3 is back");
     assert_null(strstr(text.data, "app_b was"));
 }
