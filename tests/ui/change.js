@@ -192,7 +192,9 @@ for (const [size, where] of [
     await see("rollback to deploy 2");
     await settled(stack);
     await serves(`${stack}.test`, "welcome");
-    await group("Deploy 3").getByText("Log", { exact: true }).waitFor();
+    await page.reload();
+    await group("Deploy 3").getByText("Log", { exact: true }).click();
+    await group("Deploy 3").locator("pre", { hasText: "unknown mode <b>odd" }).waitFor(); // of a task that is gone
     await tab("Variables");
     await page.waitForFunction(() => [...document.querySelectorAll("input")].some((i) => i.value === "on"));
   });
