@@ -70,7 +70,7 @@ test_kept() {
         daemon_stop $n && daemon_start $n --http 0.0.0.0:7480 && wait_for 60 "n$n" w $n node ls || return
     done
     wait_for 30 "the history" total_is requests "$requests" && has_mark out-of-memory &&
-        has '^news.test .* [0-9]+ ms$' w 2 cluster usage --since 1h news
+        shows '^news.test .* [0-9]+ ms$' w 2 cluster usage --since 1h news
 }
 test_case "all of it outlasts a restart of every daemon" test_kept
 

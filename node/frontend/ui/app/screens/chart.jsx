@@ -25,6 +25,12 @@ function columns({ history, lines, value, absent = null }) {
   ];
 }
 
+/** A value without neighbors has no line that would show it. */
+function lonePoints({ data }, series) {
+  const values = data[series];
+  return [...values.keys()].filter((i) => values[i] !== null && values[i - 1] == null && values[i + 1] == null);
+}
+
 function drawMarks({ ctx, bbox, valToPos }, marks) {
   ctx.save();
   ctx.lineWidth = devicePixelRatio;
@@ -77,7 +83,7 @@ function plotOptions(now) {
         const i = names.indexOf(name);
         const stroke = css(`--c${[4, 3, 2, 5, 6, 1][i % 6]}`);
         const dash = [[], [6, 4], [2, 3]][Math.floor(i / 6) % 3];
-        return { label: name, stroke, width: 2, dash, points: { size: 3, fill: stroke }, value: legend(format) };
+        return { label: name, stroke, width: 2, dash, points: { size: 5, width: 0, fill: stroke, filter: lonePoints, show: true }, value: legend(format) };
       }),
     ],
   };

@@ -35,6 +35,7 @@ export const FirstStack = () => (
 
 function AllStacks({ routes }) {
   const [filter, setFilter] = useState("");
+  const [most, setMost] = useState(30);
   const stacks = stacksOf(cluster.services.filter((s) => matches(filter, s.name, s.image, serviceState(s))));
   return (
     <>
@@ -49,7 +50,7 @@ function AllStacks({ routes }) {
         <FirstStack />
       )}
       {filter && !stacks.length && <Empty>No services match “{filter}”.</Empty>}
-      {stacks.map(({ name, services }) => (
+      {stacks.slice(0, most).map(({ name, services }) => (
         <Card
           key={name}
           title={<Name of={name} />}
@@ -72,6 +73,11 @@ function AllStacks({ routes }) {
           <ServiceTable services={services} routes={routes} />
         </Card>
       ))}
+      {stacks.length > most && (
+        <Empty>
+          <button onClick={() => setMost(most + 100)}>Show more ({stacks.length - most} left)</button>
+        </Empty>
+      )}
     </>
   );
 }
