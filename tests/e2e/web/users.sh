@@ -11,6 +11,10 @@ begin users 2
 load busybox 1 2
 UI=https://ui.example.test
 
+# If HAProxy 2.6 refuses a request of HTTP/2 before its body has come, it cancels the stream, and curl drops the response.
+export CURL_HOME=$LAB_RUN
+echo http1.1 >"$CURL_HOME/.curlrc"
+
 call() { ask "$1" "$UI/v1/$3" -d '{}' -H "Authorization: Bearer $2" "${@:4}"; } # call N TOKEN METHOD [CURL-OPTION...]
 invite() { w 1 user invite -q "$@" | sed 's|.*/#/invite/||'; }
 log_in() { call "$1" "$2" page.login "${@:3}" | jq -er .token; } # log_in N INVITATION [CURL-OPTION...]
