@@ -120,7 +120,7 @@ static void deploy_troubled_stacks(void)
     compose("hoard", "{services: {web: {image: web, environment: {SERVICE: hoard, DOES: hoard}}}}");
     succeeds(N1, "deploy -d -f hoard/compose.yaml");
     succeeds(N3,
-             "docker POST /images/create?fromImage=tool:1 - POST /containers/create?name=blog-box "
+             "docker POST /images/create?fromImage=tool:1 - POST /containers/create?name=shop-lost "
              "{\"Image\":\"tool:1\",\"Cmd\":[\"x\"],\"Env\":[\"SERVICE=orphan\",\"constraint:node=="
              "n3\"]} -");
     within(60, serving("shop.db") == 1 && serving("pair") == 1);
@@ -150,9 +150,12 @@ STAGED_RUN(tenant_calls_do_not_see_the_problems_of_other_stacks)
         expect(lines(status, "\"%s\"", problems[i]));
     expect_no_violation(token);
 
-    /* The container of n3 now has no node. */
+    /* No other node takes the container of n3. */
+    succeeds(N1, "node pause n1");
+    succeeds(N1, "node pause n2");
     succeeds(N1, "node rm --yes --force n3");
     pass_time(30000);
+    expect(lines(succeeds(N1, "docker GET /containers/shop-lost/json -"), "200 OK"));
     succeeds(N1, "tenant-calls %s 1 routes", token);
 }
 

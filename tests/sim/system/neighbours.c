@@ -266,6 +266,7 @@ static void learn_services(const void *reply)
         add_mark(s->name);
         if (str_equal(s->stack, SOLO_STACK))
             continue;
+        add_mark(s->stack);
         add_mark(s->git_commit);
         if (offer("service", s->name))
             neighbours_set("stack", s->stack);
