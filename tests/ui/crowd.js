@@ -44,7 +44,7 @@ await test("the sidebar has six entries, which lead to all screens, also by keyb
   await page.locator(".side nav a").first().focus();
   for (const key of ["Tab", "Tab", "Enter"]) await page.keyboard.press(key);
   await page.getByRole("heading", { name: "Nodes", level: 1 }).waitFor();
-  for (const key of ["Tab", "Tab", "Tab", "Enter"]) await page.keyboard.press(key);
+  for (const key of ["Tab", "Tab", "Enter"]) await page.keyboard.press(key);
   await page.getByRole("heading", { name: "Tasks", level: 1 }).waitFor();
 });
 
