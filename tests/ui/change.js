@@ -369,8 +369,9 @@ await test("a slow or failing node shows in the form and in its plan", async () 
 });
 
 await test("a git app says what belongs in the repository, and its source's variables are fields", async () => {
-  await lab(`w 1 git add -e TITLE=first blog git@$PREFIX.212:blog >/dev/null
-    w 1 git inspect blog | jq -r '.[0].public_key' >>"$LAB_DATA/git/authorized_keys"; w 1 git sync blog`);
+  await lab(`cd "$LAB_RUN" && ssh-keygen -q -t ed25519 -N '' -f blog.key &&
+    cat blog.key.pub >>"$LAB_DATA/git/authorized_keys" &&
+    w 1 git add --ssh-key blog.key -e TITLE=first blog git@$PREFIX.212:blog && w 1 git sync blog`);
   await go("stacks/blog/variables");
   await see("edit its environment in");
   assert.ok(!(await input("web", "TITLE").isEditable()));
