@@ -95,8 +95,14 @@ STAGED_RUN(tenant_starts_and_lists_its_backups_but_restores_none)
     begin(1);
     deploys(0, "services: {db: {image: db, environment: {SERVICE: shop.db},"
                " volumes: ['data:/named']}}\nvolumes: {data: {}}");
+    admin_deploys(
+        "bank",
+        "services: {db: {image: db, volumes: ['files:/files']}}\n"
+        "volumes: {files: {driver_opts: {type: nfs, o: addr=10.0.0.200, device: ':/files'}}}");
     pass_time(5000);
     succeeds(N1, "backup target set /server/backups --key-out /server/key --schedule off");
+    expect(lines(wherry(N1, "backup now")->output, "of bank.db is not backed up"));
+    expect(!lines(tenant(0, "backup now"), "bank|^state"));
     tenant(0, "backup now shop");
     expect(lines(tenant(0, "backup ls shop"), "shop_data"));
     tenant(DENIED, "volume restore --at latest shop_data");
