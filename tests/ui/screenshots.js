@@ -21,10 +21,9 @@ await logIn();
 await see(/^\d% of \d+ cores/); // once the browser has started
 await shot("overview", 620);
 
-await go("stacks/shop.web");
-await see("3 tasks");
-await see("shop.web.3");
-await shot("service", 620);
+await go("stacks/shop");
+await see("3/3");
+await shot("app", 620);
 
 await go("deploy");
 await page.getByLabel("Stack name").fill("blog");

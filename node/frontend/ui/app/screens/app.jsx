@@ -4,7 +4,7 @@ import { isJob, ServiceActions } from "../actions.jsx";
 import { may } from "../cluster.js";
 import { count, tone } from "../format.js";
 import { lazy } from "../lazy.jsx";
-import { Ago, Card, Commit, Facts, Head, Tabs } from "../widgets.jsx";
+import { Address, Ago, Card, Commit, Facts, Head, Outside, Tabs } from "../widgets.jsx";
 import { Egress } from "./egress.jsx";
 import { Events } from "./events.jsx";
 import { Issues, ofStack } from "./findings.jsx";
@@ -22,6 +22,22 @@ const Deploys = lazy("Deploys"),
   AppVariables = lazy("AppVariables"),
   AppDomains = lazy("AppDomains"),
   AppSettings = lazy("AppSettings");
+
+function Sites({ routes }) {
+  const urls = [...new Set(routes.filter((r) => !r.redirect).map((r) => r.url))];
+  return (
+    urls.length > 0 && (
+      <div class="tools">
+        {urls.slice(0, 3).map((url) => (
+          <Outside key={url} url={url}>
+            <Address text={url} />
+          </Outside>
+        ))}
+        {urls.length > 3 && <small>and {urls.length - 3} more</small>}
+      </div>
+    )
+  );
+}
 
 export function App({ name, tab, routes, health, stack: { services, state } }) {
   const one = services.find((s) => s.name === name);
@@ -45,6 +61,7 @@ export function App({ name, tab, routes, health, stack: { services, state } }) {
         )}
         <ServiceActions name={name} services={services} />
       </Head>
+      {!one && <Sites routes={routes.filter((r) => services.some((s) => s.name === r.service))} />}
       {services
         .filter((s) => ["updating", "rolling back"].includes(s.state))
         .map((s) => (
