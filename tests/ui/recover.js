@@ -186,6 +186,21 @@ await test("a move that the service could not follow is refused before it is con
   await remedy("Activate n1").waitFor({ state: "detached" });
 });
 
+await test("a rollout that has failed is rolled back from the overview", async () => {
+  const deploy = (command, options) =>
+    lab(`w 1 deploy ${options} -f "$(compose flaky <<<'
+services: {web: {image: "demo/busybox:1", pull_policy: never, init: true, command: "${command}"}}')"`);
+  await deploy("sleep 100000", "");
+  await deploy("false", "-d");
+  await go("");
+  await remedy("Roll back flaky.web").click();
+  await see("its last good revision", "dialog");
+  await confirm("Roll back");
+  await see("All is well");
+  assert.match(await lab("w 1 inspect flaky.web"), /100000/);
+  await lab("w 1 rm flaky");
+});
+
 async function push(port, subject) {
   await git(
     `sed -i "s|ports: .*|ports: ['${port}:80']|" compose.yaml && git commit -qam '${subject}' && git push -q origin HEAD`,
