@@ -114,6 +114,7 @@ const struct command *const all_commands[] = {
     /* These are hidden. */
     &command_pasted,
     &command_git_job,
+    &command_template_job,
     &command_release_copies,
     &command_debug,
     NULL,

@@ -40,6 +40,7 @@ static int run_daemon(const struct daemon_options *options, struct err *err)
                                .http_names_n = options->http_names.n,
                                .http_cert = options->http_cert,
                                .http_key = options->http_key,
+                               .catalog = options->catalog,
                                .docker_tls = options->docker_tls,
                                .cgroup_parent = options->cgroup_parent,
                                .log_json = str_equal(options->log_format, "json"),

@@ -12,6 +12,7 @@
 #include "base/sandbox/sandbox.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/common/web_ui_order.h"
 #include "cli/kube/kube.h"
 #include "cli/service/web_ui_edit.h"
 
@@ -24,25 +25,11 @@
 #define MAIN   "compose.yaml"
 
 enum {
-    ORDER_MAX = 8 << 20,
     FILE_MAX = 64 << 20,
     CPU_S = 30,
     PLAN_S = 300,
     DEPLOY_S = 3600, /* it may wait for a build */
 };
-
-static int read_order(struct pasted_order *ret, struct err *err)
-{
-    off_t len = lseek(PASTED_ORDER_FD, 0, SEEK_END);
-    if (len <= 0 || len > ORDER_MAX)
-        return err_set(err, ERR_INVALID,
-                       "this command is internal to the daemon: use 'wherry deploy'");
-    cleanup_close int fd = PASTED_ORDER_FD;
-    cleanup_free char *data = mem_alloc((size_t)len, 1);
-    if (pread(fd, data, (size_t)len, 0) != len)
-        return err_errno(err, errno, "read the daemon's request");
-    return record_decode(&pasted_order_type, data, (size_t)len, true, ret, err);
-}
 
 static int lock_in(struct err *err)
 {
@@ -69,13 +56,15 @@ static int lock_in(struct err *err)
 static int put_file(const char *name, const void *data, size_t len, struct err *err)
 {
     cleanup_free char *path = str_printf("./%s", name);
-    if (strstr(path, "/../") || strstr(path, "//") || str_ends(path, "/"))
+    if (strstr(path, "/../") || strstr(path, "//") || (str_ends(path, "/") && (len > 0 || !*name)))
         return err_set(err, ERR_INVALID,
                        "'%.100s' must be a file in the Compose file's directory or a subdirectory",
                        name);
     cleanup_free char *folder = str_printf("%.*s", (int)(strrchr(path, '/') - path), path);
     if (file_mkdirs(folder, 0755, err) < 0)
         return err->code;
+    if (str_ends(path, "/"))
+        return 0;
     /* A browser does not tell a file's mode. */
     bool script = len > 2 && memcmp(data, "#!", 2) == 0;
     return file_write_fast(path, data, len, script ? 0755 : 0644, err);
@@ -204,7 +193,7 @@ static int run_pasted(struct cli *cli, const void *options, int words_n, char **
     cleanup_of(pasted_order) struct pasted_order order = {0};
     const struct pasted_request *r = &order.request;
     (void)options, (void)words_n, (void)words;
-    if (read_order(&order, err) < 0 || lock_in(err) < 0)
+    if (web_ui_order_read(&order, err) < 0 || lock_in(err) < 0)
         return err->code;
     alarm(r->deploy ? DEPLOY_S : PLAN_S);
     const char *stack = *str_or_empty(r->stack) ? r->stack : NULL;

@@ -44,9 +44,10 @@ struct node_options {
     size_t http_names_n;
     const char *const *cdi_dirs; /* with CDI files; none: /etc/cdi and /var/run/cdi */
     size_t cdi_dirs_n;
-    const char *http_cert;     /* file with its chain; NULL: one of the cluster's CA */
-    const char *http_key;      /* … and with the key; NULL: the same file */
-    const char *docker_tls;    /* "ADDRESS:PORT" of Docker's API; NULL: only its socket */
+    const char *http_cert;  /* file with its chain; NULL: one of the cluster's CA */
+    const char *http_key;   /* … and with the key; NULL: the same file */
+    const char *catalog;    /* the web UI's templates: a git URL or a directory; NULL: Dokploy's */
+    const char *docker_tls; /* "ADDRESS:PORT" of Docker's API; NULL: only its socket */
     unsigned snapshot_entries; /* of the log, between two snapshots; 0: 8192. For tests */
     int64_t swap_bytes;        /* of the swap file; -1: remove it; 0: turn nothing on or off */
     int64_t drain_ms;      /* at SIGTERM the tasks may go elsewhere for so long; 0: not at all */

@@ -235,6 +235,8 @@ static const struct arg_option daemon_options[] = {
                "TLS certificate chain for the HTTP API (PEM); reloaded when it changes"),
     ARG_OPTION(struct daemon_options, ARG_TEXT, http_key, 0, "http-key", "FILE",
                "private key for that certificate (default: in the same file)"),
+    ARG_OPTION(struct daemon_options, ARG_TEXT, catalog, 0, "catalog", "URL|DIR",
+               "git URL or directory of the templates in the web UI (default: Dokploy's)"),
     ARG_OPTION(struct daemon_options, ARG_TEXT, cgroup_parent, 0, "cgroup-parent", "GROUP",
                "parent cgroup for all of Wherry's cgroups (default /wherry)"),
     ARG_OPTION(struct daemon_options, ARG_TEXT, log_format, 0, "log-format", "text|json",

@@ -37,6 +37,7 @@ struct daemon_options {
     struct arg_texts http_names;
     const char *http_cert;
     const char *http_key;
+    const char *catalog;
     const char *docker_tls;
     const char *cgroup_parent;
     const char *swap;

@@ -23,11 +23,11 @@ extern const struct command command_attach, command_backup, command_backup_inspe
     command_inspect, command_job, command_join, command_key, command_kill, command_leave,
     command_lock, command_login, command_logout, command_logs, command_ls, command_machine_add,
     command_manual, command_move, command_network, command_node, command_notify, command_os,
-    command_pasted, command_path, command_plan, command_port_forward, command_promote, command_ps,
-    command_push, command_quota, command_recover, command_registry, command_release_copies,
-    command_restart, command_restore, command_rm, command_rollback, command_rollout, command_run,
-    command_scale, command_secret, command_start, command_status, command_stop, command_support,
-    command_token, command_ui, command_uninstall, command_unlock, command_upgrade, command_usage,
-    command_user, command_version, command_volume, command_why;
+    command_pasted, command_template_job, command_path, command_plan, command_port_forward,
+    command_promote, command_ps, command_push, command_quota, command_recover, command_registry,
+    command_release_copies, command_restart, command_restore, command_rm, command_rollback,
+    command_rollout, command_run, command_scale, command_secret, command_start, command_status,
+    command_stop, command_support, command_token, command_ui, command_uninstall, command_unlock,
+    command_upgrade, command_usage, command_user, command_version, command_volume, command_why;
 
 #endif

@@ -69,6 +69,11 @@ static int enter_root(const struct git_order *order, uid_t user, struct err *err
     return sandbox_enter(&box, err);
 }
 
+uid_t git_sandbox_user(void)
+{
+    return user_namespace_is_nested() ? USER_NAMESPACE_SPARE_ID : GIT_USER;
+}
+
 void git_sandbox_follow_parent(void)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -176,7 +181,7 @@ int git_sandbox_run(const struct git_order *order, git_stage_cb stage, struct gi
                     struct err *err)
 {
     cleanup_close int answer_fd = memfd_create("answer", MFD_CLOEXEC);
-    const uid_t user = user_namespace_is_nested() ? USER_NAMESPACE_SPARE_ID : GIT_USER;
+    const uid_t user = git_sandbox_user();
     int status = 0;
     umask(022);
     if (enter_root(order, user, err) < 0)

@@ -15,6 +15,8 @@
 
 #include "cluster/api/git_job.h"
 
+#include <sys/types.h>
+
 #define GIT_WORK        "/work"
 #define GIT_CHECKOUT    "/repository" /* relative to GIT_WORK */
 #define GIT_KNOWN_HOSTS "/home/known_hosts"
@@ -34,6 +36,9 @@ int git_sandbox_lock(struct err *err);
 /* Delete all files in GIT_WORK, which frees their memory. This does nothing unless
  * git_sandbox_lock() has been called, and nothing the second time. */
 void git_sandbox_empty(void);
+
+/* Return the user that git runs as. No account of the machine has that ID. */
+uid_t git_sandbox_user(void);
 
 /* Have the kernel kill this process when its parent dies. */
 void git_sandbox_follow_parent(void);

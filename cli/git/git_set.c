@@ -13,9 +13,9 @@ enum {
 
 struct set_options {
     const char *url, *branch, *tag, *dir, *username, *ssh_key, *ca, *known_hosts, *max_size;
-    const char *previews, *preview_domain, *run_as;
+    const char *previews, *preview_domain, *run_as, *domain;
     struct arg_texts files, profiles, env, preview_files, preview_env;
-    struct arg_number preview_limit;
+    struct arg_number preview_limit, port;
     int64_t interval_ms, preview_ttl_ms;
     bool token_stdin, new_key, prune, no_prune, adopt, detach, schedules, no_schedules;
 };
@@ -59,6 +59,7 @@ static int apply_options(const struct set_options *o, struct git_set_request *r,
     set_text(&s->username, o->username);
     set_text(&s->previews, o->previews);
     set_text(&s->preview_domain, o->preview_domain);
+    set_text(&s->domain, o->domain);
     set_text(&r->run_as, o->run_as);
     set_list(&s->files, &s->files_n, &o->files);
     set_list(&s->profiles, &s->profiles_n, &o->profiles);
@@ -70,6 +71,7 @@ static int apply_options(const struct set_options *o, struct git_set_request *r,
     s->interval_ms = o->interval_ms ?: s->interval_ms;
     s->preview_ttl_ms = o->preview_ttl_ms ?: s->preview_ttl_ms;
     s->preview_limit = o->preview_limit.given ? o->preview_limit.value : s->preview_limit;
+    s->port = o->port.given ? o->port.value : s->port;
     r->new_key = o->new_key;
     r->adopt = o->adopt;
     if (o->preview_limit.given && o->preview_limit.value == 0)
@@ -142,6 +144,10 @@ static int start_from_stored(struct cli *cli, const char *name, struct git_set_r
                "also enable the services of this profile (repeatable)"),                           \
         OPTION(ARG_TEXTS, env, 'e', "env", "KEY=VALUE",                                            \
                "set a Compose variable, which viewers can read (repeatable)"),                     \
+        OPTION(ARG_TEXT, domain, 0, "domain", "HOST",                                              \
+               "without a Compose file: serve the Dockerfile's image at this name"),               \
+        OPTION(ARG_NUMBER, port, 0, "port", "PORT",                                                \
+               "the port that it listens on (default: its EXPOSE)"),                               \
         OPTION(ARG_FLAG, prune, 0, "prune", NULL,                                                  \
                "remove services that are no longer in the file"),                                  \
         OPTION(ARG_FLAG, adopt, 0, "adopt", NULL,                                                  \
@@ -193,10 +199,13 @@ const struct command git_add = {
                "each new commit. URL is https://HOST/PATH, ssh://USER@HOST/PATH or\n"
                "USER@HOST:PATH. For ssh, a deploy key is generated and printed. Your sources\n"
                "with the same URL share their key or token.\n\n"
+               "A repository with a Dockerfile and no Compose file becomes the service 'web',\n"
+               "with the variables of --env. It has no named volumes.\n\n"
                "Deploys have your rights, and stop when you lose them.",
     .examples = "  wherry git add shop https://git.example.com/shop.git --branch main\n"
                 "  wherry git add blog git@git.example.com:me/stacks.git --dir blog\n"
-                "  wherry git add api https://git.example.com/api.git --tag 'v*' --token-stdin\n",
+                "  wherry git add api https://git.example.com/api.git --tag 'v*' --token-stdin\n"
+                "  wherry git add app https://git.example.com/app.git --domain app.example.com\n",
     .options = (const struct arg_option[]){SHARED_OPTIONS, ARG_END},
     .options_size = sizeof(struct set_options),
     .words_min = 2,

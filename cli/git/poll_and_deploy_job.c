@@ -10,10 +10,12 @@
 #include "base/fs/file.h"
 #include "base/net/proxy_variables.h"
 #include "base/reason.h"
+#include "base/sandbox/sandbox.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/git/branch_preview.h"
 #include "cli/git/commit_trailer.h"
+#include "cli/git/dockerfile_project.h"
 #include "cli/git/git_fetch.h"
 #include "cli/git/git_prepare_checkout.h"
 #include "cli/git/git_sandbox.h"
@@ -26,7 +28,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
+
+/* It is beside the checkout, so that a build does not copy the file that is written there. */
+#define GENERATED "/generated"
 
 enum {
     ORDER_MAX = 4 << 20,
@@ -75,6 +81,27 @@ static bool is_accepted(const struct git_stack *row, const struct git_answer *an
            (answer->is_accepted && !row->adopt && !str_equal(row->commit, row->deployed));
 }
 
+/* The Compose reader goes first, because .env may name a file that has none of the usual names. */
+static int load_checkout(struct cli *cli, const struct git_order *order,
+                         struct project_options options, struct compose_project *ret,
+                         struct err *err)
+{
+    const struct git_settings *s = &order->settings;
+    const char *generated = GENERATED "/compose.yaml";
+    const int rv = project_load(cli, &options, order->stack.name, ret, err);
+    if (rv == 0 && *str_or_empty(s->domain))
+        cli_warn("the domain %s is not used, because the repository has a Compose file: name the "
+                 "site there, under x-wherry.ingress",
+                 s->domain);
+    if (rv != ERR_NOTFOUND || options.files.n > 0 || getenv("COMPOSE_FILE") ||
+        !dockerfile_project_applies())
+        return rv;
+    if (dockerfile_project_write(cli, order->stack.name, s, generated, err) < 0)
+        return err->code;
+    options.files = (struct arg_texts){&generated, 1};
+    return project_load(cli, &options, order->stack.name, ret, err);
+}
+
 static int deploy_checkout(struct cli *cli, struct git_order *order,
                            const struct git_answer *answer, struct err *err)
 {
@@ -103,7 +130,7 @@ static int deploy_checkout(struct cli *cli, struct git_order *order,
     cleanup_preview_secrets struct preview_secrets secrets = {0};
     options.on_secret_file = preview ? preview_secrets_note : NULL;
     options.secret_file_data = &secrets;
-    if (project_load(cli, &options, row->name, &project, err) < 0)
+    if (load_checkout(cli, order, options, &project, err) < 0)
         return err->code;
     if (preview) {
         cli_collect_warnings(&first_warnings);
@@ -171,6 +198,9 @@ static int deploy(struct cli *cli, struct git_order *order, struct git_answer *a
     if (*str_or_empty(answer->outcome.error))
         return 0;
     record_release(&git_credentials_type, &order->credentials);
+    if (mkdir(GIT_WORK GENERATED, 0755) < 0 ||
+        lchown(GIT_WORK GENERATED, SANDBOX_NOBODY, SANDBOX_NOBODY) < 0)
+        return err_errno(err, errno, "create a directory beside the checkout");
     if ((!row->applied &&
          git_tree_prepare(GIT_WORK GIT_CHECKOUT, max_bytes, git_stack_is_preview(row), err) < 0) ||
         git_sandbox_lock(err) < 0)

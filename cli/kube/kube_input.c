@@ -116,7 +116,7 @@ static bool has_file(const char *folder, const char *name)
     return file_exists(path);
 }
 
-static bool has_compose_file(const char *folder)
+bool kube_input_has_compose_file(const char *folder)
 {
     return has_file(folder, "compose.yaml") || has_file(folder, "compose.yml") ||
            has_file(folder, "docker-compose.yaml") || has_file(folder, "docker-compose.yml");
@@ -213,7 +213,7 @@ int kube_input_read(struct kube_input *input, const char *name, struct compose_e
     if (str_equal(name, "-") || stat(name, &st) < 0 || !S_ISDIR(st.st_mode))
         return read_file(input, name, false, errs);
     const size_t before = input->sources_n;
-    const bool is_compose = has_compose_file(name);
+    const bool is_compose = kube_input_has_compose_file(name);
     const int rc = is_compose ? 0 : read_folder(input, name, 0, errs);
     if (rc < 0 || input->sources_n > before)
         return rc;
@@ -226,7 +226,8 @@ int kube_input_read(struct kube_input *input, const char *name, struct compose_e
 bool kube_input_is_folder_of_manifests(const char *folder)
 {
     struct dirent **entries;
-    const int n = has_compose_file(folder) ? -1 : scandir(folder, &entries, is_visible, by_name);
+    const int n =
+        kube_input_has_compose_file(folder) ? -1 : scandir(folder, &entries, is_visible, by_name);
     bool found = false;
     for (int i = 0; i < n; i++) {
         cleanup_free char *path = str_printf("%s/%s", folder, entries[i]->d_name);

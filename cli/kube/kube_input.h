@@ -38,6 +38,9 @@ bool kube_text_has_key(const char *text, const char *key);
 /* True if @text has nothing but whitespace, comments and YAML document separators. */
 bool kube_text_is_blank(const char *text);
 
+/* True if @folder has a Compose file with one of the usual names. */
+bool kube_input_has_compose_file(const char *folder);
+
 /* True if @folder has no Compose file, but manifests, a chart or a kustomization directly in it. */
 bool kube_input_is_folder_of_manifests(const char *folder);
 

@@ -30,14 +30,18 @@ static int open_without_links(int top, const char *path, int flags)
     return open_resolved(top, path, &how);
 }
 
+/* This is how git tells a URL, or HOST:PATH, from a path. */
+bool catalog_is_url(const char *location)
+{
+    return location[strcspn(location, ":/")] == ':';
+}
+
 int catalog_open(const char *location, struct catalog *ret, struct err *err)
 {
     static const struct catalog_format *const formats[] = {&dokploy_format, &coolify_format};
     cleanup_free char *clone = NULL;
     cleanup_close int lock = -1;
-    /* This is how git tells a URL, or HOST:PATH, from a path. */
-    const bool is_url = location[strcspn(location, ":/")] == ':';
-    if (is_url && catalog_cache_get(location, &clone, &lock, err) < 0)
+    if (catalog_is_url(location) && catalog_cache_get(location, &clone, &lock, err) < 0)
         return err->code;
     cleanup_close int top = open(clone ? clone : location, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (top < 0)

@@ -10,6 +10,8 @@
 
 #include "store/model.h"
 
+#define CATALOG_DEFAULT "https://github.com/Dokploy/templates.git"
+
 struct buf;
 struct err;
 struct app_template;
@@ -40,6 +42,9 @@ struct catalog_format {
 };
 
 extern const struct catalog_format dokploy_format, coolify_format;
+
+/* Return true if @location is a git URL, and false if it is a directory. */
+bool catalog_is_url(const char *location);
 
 /* Open the directory or git URL @location, and detect its format. End with catalog_close(). */
 int catalog_open(const char *location, struct catalog *ret, struct err *err);

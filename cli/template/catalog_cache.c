@@ -65,11 +65,20 @@ static int update_catalog(const char *url, const char *directory, struct err *er
                    0, err);
 }
 
-int catalog_cache_get(const char *url, char **ret_directory, int *ret_lock, struct err *err)
+char *catalog_cache_directory(const char *url)
 {
     cleanup_free char *top = user_cache_directory("catalogs");
     unsigned char digest[DIGEST_BYTES];
-    char name[DIGEST_HEX + 1], ago[UNITS_TEXT];
+    char name[DIGEST_HEX + 1];
+    digest_of(url, strlen(url), digest);
+    hex_encode(digest, 8, name);
+    return top ? str_printf("%s/%s", top, name) : NULL;
+}
+
+int catalog_cache_get(const char *url, char **ret_directory, int *ret_lock, struct err *err)
+{
+    cleanup_free char *top = user_cache_directory("catalogs");
+    char ago[UNITS_TEXT];
     struct stat st;
     if (!top)
         return err_set(
@@ -79,9 +88,7 @@ int catalog_cache_get(const char *url, char **ret_directory, int *ret_lock, stru
             "own directory");
     if (file_mkdirs(top, 0700, err) < 0)
         return err->code;
-    digest_of(url, strlen(url), digest);
-    hex_encode(digest, 8, name);
-    cleanup_free char *directory = str_printf("%s/%s", top, name);
+    cleanup_free char *directory = catalog_cache_directory(url);
     cleanup_free char *lock_path = str_printf("%s.lock", directory);
     /* It is written last, so a clone that was interrupted has none. */
     cleanup_free char *stamp = str_printf("%s/.git/wherry-updated", directory);

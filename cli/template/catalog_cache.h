@@ -10,6 +10,10 @@
 
 struct err;
 
+/* Return the path of the clone of @url, which may not exist yet, or NULL if the user has no cache
+ * directory. The caller frees it. */
+char *catalog_cache_directory(const char *url);
+
 /* Clone @url, or update its clone if the clone is more than an hour old. If the update fails, warn
  * and use the clone as it is. The caller frees *@ret_directory, and closes *@ret_lock (a descriptor
  * that locks the clone) when it has finished reading. */

@@ -10,8 +10,6 @@
 #include "cli/text/confirm.h"
 #include "cli/text/table.h"
 
-#define DEFAULT_CATALOG "https://github.com/Dokploy/templates.git"
-
 enum {
     DESCRIPTION_COLUMNS = 72,
 };
@@ -30,7 +28,7 @@ struct template_options {
 
 static int open_chosen(const struct template_options *o, struct catalog *ret, struct err *err)
 {
-    return catalog_open(o->catalog ? o->catalog : DEFAULT_CATALOG, ret, err);
+    return catalog_open(o->catalog ? o->catalog : CATALOG_DEFAULT, ret, err);
 }
 
 /* --- search ----------------------------------------------------------------------------------- */
@@ -90,30 +88,6 @@ static const struct command template_search = {
 };
 
 /* --- new -------------------------------------------------------------------------------------- */
-
-static int take_options(const struct template_options *o, struct app_template *app, struct err *err)
-{
-    for (size_t i = 0; i < o->domains.n; i++) {
-        const char *domain = o->domains.items[i];
-        if (!*domain || domain[strspn(domain, "abcdefghijklmnopqrstuvwxyz0123456789.-")])
-            return err_set(err, ERR_INVALID,
-                           "invalid domain '%.100s': expected a host name in lower case, such as "
-                           "blog.example.com",
-                           domain);
-    }
-    for (size_t i = 0; i < o->variables.n; i++) {
-        cleanup_free char *name = str_copy(o->variables.items[i]);
-        char *value = name;
-        strsep(&value, "=");
-        if (!value)
-            return err_set(err, ERR_INVALID, "--env %.60s has no value: expected KEY=VALUE", name);
-        template_set(app, name, value);
-    }
-    app->given_n = app->variables_n;
-    app->domains = o->domains.items;
-    app->domains_n = o->domains.n;
-    return template_result(app, err);
-}
 
 static int ask_about_risks(const struct template_report *report, bool yes, struct err *err)
 {
@@ -195,16 +169,14 @@ static int create_project(const struct template_options *o, const char *name, co
                           struct app_template *app, struct err *err)
 {
     struct catalog catalog;
-    if (take_options(o, app, err) < 0 || template_check_directory(directory, err) < 0 ||
-        open_chosen(o, &catalog, err) < 0)
+    if (template_take_choices(app, o->domains.items, o->domains.n, o->variables.items,
+                              o->variables.n, err) < 0 ||
+        template_check_directory(directory, err) < 0 || open_chosen(o, &catalog, err) < 0)
         return err->code;
     const int rv = catalog_read(&catalog, name, app, err);
     catalog_close(&catalog);
     if (rv < 0 || template_prepare(app, err) < 0)
         return err->code;
-    for (size_t i = app->hosts_n; i < o->domains.n; i++)
-        TEMPLATE_REPORT(app, warnings, "the template has no site for --domain %s",
-                        o->domains.items[i]);
     for (size_t i = 0; i < app->report.warnings_n; i++)
         cli_warn("%s", app->report.warnings[i]);
     if (ask_about_risks(&app->report, o->yes, err) < 0)
@@ -268,7 +240,7 @@ const struct command command_template = {
     .usage = "COMMAND",
     .summary = "start a project from a catalog of applications",
     .details = "A catalog is a git repository or a directory, in the format of Dokploy or\n"
-               "Coolify. The default is " DEFAULT_CATALOG ".\n"
+               "Coolify. The default is " CATALOG_DEFAULT ".\n"
                "A repository is cloned with your git into ~/.cache/wherry/catalogs, and updated\n"
                "when that copy is an hour old. Dokploy's format requires python3.",
     .examples = "  wherry template search wordpress\n"

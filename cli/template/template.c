@@ -155,6 +155,31 @@ void template_set(struct app_template *app, const char *name, const char *value)
     app->variables[at].value = copy;
 }
 
+int template_take_choices(struct app_template *app, const char *const *domains, size_t domains_n,
+                          const char *const *variables, size_t variables_n, struct err *err)
+{
+    for (size_t i = 0; i < domains_n; i++) {
+        const char *domain = str_or_empty(domains[i]);
+        if (!*domain || domain[strspn(domain, "abcdefghijklmnopqrstuvwxyz0123456789.-")])
+            return err_set(err, ERR_INVALID,
+                           "invalid domain '%.100s': expected a host name in lower case, such as "
+                           "blog.example.com",
+                           domain);
+    }
+    for (size_t i = 0; i < variables_n; i++) {
+        cleanup_free char *name = str_copy(str_or_empty(variables[i]));
+        char *value = name;
+        strsep(&value, "=");
+        if (!value)
+            return err_set(err, ERR_INVALID, "--env %.60s has no value: expected KEY=VALUE", name);
+        template_set(app, name, value);
+    }
+    app->given_n = app->variables_n;
+    app->domains = domains;
+    app->domains_n = domains_n;
+    return template_result(app, err);
+}
+
 static const char *on_get(void *data, const char *name)
 {
     return template_get(*(const struct app_template **)data, name);

@@ -17,6 +17,7 @@
 
 #include "base/err.h"
 #include "cli/compose/yaml/yaml.h"
+#include "cluster/api/api_ui.h"
 #include "store/model.h"
 
 /* The files of a template stay in this directory of the project. Next to compose.yaml, a file such
@@ -56,6 +57,14 @@ struct template_report {
     char **warnings;
     size_t warnings_n;
 } RECORD(template_report);
+
+/* This is what template.start gives the web UI for one template. */
+struct template_project {
+    struct template_report report;
+    char *text;
+    struct pasted_file *files;
+    size_t files_n;
+} RECORD(template_project);
 
 struct template_file {
     char *path; /* relative to the project, without "." or ".." */
@@ -109,6 +118,11 @@ const char *template_get(const struct app_template *app, const char *name);
 
 /* Set the variable @name, unless the user has given it a value. */
 void template_set(struct app_template *app, const char *name, const char *value);
+
+/* Give @app the user's @domains, which are borrowed, and @variables, each "KEY=VALUE". Call it
+ * before catalog_read(). Fails with ERR_INVALID if one of them is malformed. */
+int template_take_choices(struct app_template *app, const char *const *domains, size_t domains_n,
+                          const char *const *variables, size_t variables_n, struct err *err);
 
 /* Return @text with the template's variables replaced as Compose does, or unchanged if that fails.
  * The caller frees it. */

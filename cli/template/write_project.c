@@ -208,12 +208,20 @@ int template_prepare(struct app_template *app, struct err *err)
     for (size_t i = 0; i < app->variables_n; i++)
         if (template_has_secret(app, app->variables[i].value))
             TEMPLATE_REPORT(app, generated, "%s", app->variables[i].key);
+    for (size_t i = app->hosts_n; i < app->domains_n; i++)
+        TEMPLATE_REPORT(app, warnings, "the template has no site for --domain %s", app->domains[i]);
     for (size_t i = ARRAY_SIZE(project_names); i-- > 1;)
         TEMPLATE_REPORT(app, files, "%s", project_names[i]);
     for (size_t i = 0; i < app->files_n; i++)
         if (app->files[i].text)
             TEMPLATE_REPORT(app, files, "%s", app->files[i].path);
     return template_result(app, err) < 0 ? err_wrap(err, "template %.60s", app->report.name) : 0;
+}
+
+void template_texts(const struct app_template *app, struct buf *compose, struct buf *env)
+{
+    put_compose(app, compose);
+    put_env(app, env);
 }
 
 int template_write(struct app_template *app, const char *directory, struct err *err)

@@ -5,6 +5,7 @@
 #ifndef WHERRY_CLI_TEMPLATE_WRITE_PROJECT_H
 #define WHERRY_CLI_TEMPLATE_WRITE_PROJECT_H
 
+struct buf;
 struct err;
 struct app_template;
 
@@ -14,6 +15,9 @@ int template_check_directory(const char *directory, struct err *err);
 /* Run template_adapt() and template_review() on @app, which catalog_read() has filled in. This
  * completes app->report, and leaves no files behind. */
 int template_prepare(struct app_template *app, struct err *err);
+
+/* Append the prepared @app's compose.yaml to @compose, and its .env to @env. */
+void template_texts(const struct app_template *app, struct buf *compose, struct buf *env);
 
 /* Write the prepared @app to @directory, which must be missing or empty. After a failure,
  * @directory is left unchanged. */

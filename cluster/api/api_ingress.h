@@ -31,7 +31,10 @@ struct route_info {
     int64_t certificate_until_ms;
     char *certificate_state; /* "until 2027-03-01", or what is missing */
     char *problem; /* why the called node cannot serve the route as configured; "": no problem */
-    bool dns_unchecked; /* a certificate is to be ordered, and the host was not resolved yet */
+    bool dns_unchecked;   /* a certificate is to be ordered, and the host was not resolved yet */
+    bool serves;          /* one of its tasks is healthy and listens */
+    bool has_certificate; /* its certificate is valid now, and is not a stand-in */
+    bool has_cluster_ca;  /* the cluster's own CA has signed it, as for a private name */
 } RECORD(route_info);
 
 /* The routes of the stack that the request names, or of all stacks. */

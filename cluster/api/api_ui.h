@@ -9,6 +9,7 @@
  *     compose.inspect   name_request -> pasted_source
  *     compose.start     pasted_request -> job_reply
  *     compose.progress  pasted_progress_request -> pasted_progress
+ *     template.start    template_request -> job_reply
  *
  * The page.* methods are about the web UI itself. The pasted_* records are about Compose files that
  * a user pastes, uploads or edits there. A "job" is one plan or deploy of such files.
@@ -41,7 +42,8 @@ struct rights_reply {
 /* --- Compose files that are sent as text ------------------------------------------------------ */
 
 struct pasted_file {
-    char *name; /* relative to the Compose file: ".env", "conf/nginx.conf" */
+    char
+        *name; /* relative to the Compose file: ".env", "conf/nginx.conf"; "data/" is a directory */
     struct bytes data;
 } RECORD(pasted_file);
 
@@ -88,7 +90,22 @@ struct pasted_request {
     int64_t revision;
     char *variables FIELD(.secret = true); /* with @revision: new values, as in a .env file */
     int64_t planned_index; /* pasted_progress.index of the plan that was confirmed; 0: none */
+    /* Fail with ERR_EXISTS if @stack is a stack or a git source, or if data is left from one. */
+    bool is_new;
 } RECORD(pasted_request);
+
+/* Read the called node's template catalog. compose.progress has the result, as JSON in @project:
+ * without @name what `wherry template search --json` prints, and otherwise {"report", "text",
+ * "files"}, which are the output of `wherry template new --json` and its project as compose.start
+ * takes it. Nothing is deployed or stored. */
+struct template_request {
+    char *name;
+    char *stack; /* the name of the future stack, which is not looked up */
+    char **domains;
+    size_t domains_n;
+    char **variables FIELD(.secret = true); /* "KEY=VALUE" */
+    size_t variables_n;
+} RECORD(template_request);
 
 struct pasted_progress_request {
     char *job;
@@ -113,6 +130,10 @@ struct pasted_order {
     struct pasted_request request;
     struct bytes stored FIELD(.secret = true); /* with request.revision: a struct stored_project */
     char *project; /* with request.revision: the project that owns the stack */
+    /* For template.start, in place of @request: */
+    struct template_request wanted;
+    char *catalog_cache; /* the directory for the catalog's clone; NULL: this is another job */
+    char *catalog;       /* "": the default one */
 } RECORD(pasted_order);
 
 /* The file descriptors of that child process. */

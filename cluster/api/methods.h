@@ -139,6 +139,7 @@ enum verb_flags {
     X("compose.inspect", name_request, pasted_source, api_compose_inspect,                         \
       VERB_READ | VERB_DEPLOY)                                                                     \
     X("compose.start", pasted_request, job_reply, api_compose_start, VERB_DEPLOY)                  \
+    X("template.start", template_request, job_reply, api_template_start, VERB_DEPLOY)              \
     X("compose.progress", pasted_progress_request, pasted_progress, api_compose_progress,          \
       VERB_DEPLOY)                                                                                 \
     X("logs.read", logs_request, logs_reply, api_logs, VERB_MEMBERS | VERB_SEE)                    \

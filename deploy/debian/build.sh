@@ -43,8 +43,8 @@ Maintainer: The Wherry developers <wherry@localhost>
 Section: admin
 Priority: optional
 Depends: ${libraries:+$libraries, }crun | runc, ca-certificates, tzdata, adduser
-Recommends: buildah, curl, git, haproxy, iptables, openssh-client, restic, slirp4netns
-Suggests: drbd-utils, lego, nftables, python3, wireguard-go, xfsprogs
+Recommends: buildah, curl, git, haproxy, iptables, openssh-client, python3, restic, slirp4netns
+Suggests: drbd-utils, lego, nftables, wireguard-go, xfsprogs
 Description: container orchestrator for small clusters
  Wherry runs Compose files across a cluster, with one small daemon per node.
  It provides replicated state, a routed network, and rolling updates with

@@ -14,7 +14,7 @@ export ZIG_GLOBAL_CACHE_DIR = $(abspath $(MAC)/zig)
 export ZIG_LOCAL_CACHE_DIR = $(ZIG_GLOBAL_CACHE_DIR)
 
 # Of the daemon's own files the client has none. The files in this directory stand in for their namesakes in base/.
-CLIENT_LEFT_OUT = %/main.c cli/web_ui_deploy.c $(addprefix cli/git/,git_fetch.c poll_and_deploy_job.c git_sandbox.c git_prepare_checkout.c) \
+CLIENT_LEFT_OUT = %/main.c cli/web_ui_deploy.c cli/template/catalog_job.c $(addprefix cli/git/,dockerfile_project.c git_fetch.c poll_and_deploy_job.c git_sandbox.c git_prepare_checkout.c) \
   base/sandbox/% base/tree/tree_% base/tree/changed_blocks.c base/dockerfile/copy_staging.c base/offsite/offsite_ssh.c \
   $(patsubst %,base/%.c,log log_writer mem_tune net/connection_limit net/proxy_variables os/release_fds_on_exit os/mem_lock os/sd_notify os/user_namespace) \
   $(wildcard $(addprefix base/*/,$(notdir $(wildcard deploy/macos/*.c))))

@@ -14,6 +14,7 @@ enum {
 
 /* Hidden, and without a use here. */
 const struct command command_pasted = {.name = "pasted", .usage = ""};
+const struct command command_template_job = {.name = "template-job", .usage = ""};
 const struct command command_git_job = {.name = "git-job", .usage = ""};
 
 static int run_daemon(const struct daemon_options *options, struct err *err)

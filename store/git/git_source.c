@@ -2,6 +2,7 @@
 #include "store/git/git_source.h"
 
 #include "base/base.h"
+#include "store/network/route.h"
 
 #define LOWER_AND_DIGITS "abcdefghijklmnopqrstuvwxyz0123456789"
 #define ALPHANUMERIC     LOWER_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -153,12 +154,19 @@ static int check_previews(const struct git_settings *s, struct err *err)
     return 0;
 }
 
+static int check_site(const struct git_settings *s, struct err *err)
+{
+    if (s->port < 0 || s->port > UINT16_MAX)
+        return err_set(err, ERR_INVALID, "--port must be between 1 and %d", UINT16_MAX);
+    return *str_or_empty(s->domain) ? route_host_validate(s->domain, err) : 0;
+}
+
 int git_settings_check(const struct git_settings *s, struct err *err)
 {
     cleanup_buf struct buf encoded = BUF_INIT;
     enum git_transport transport;
     if (git_url_parse(s->url, &transport, NULL, err) < 0 || check_refs(s, err) < 0 ||
-        check_paths(s, err) < 0 || check_previews(s, err) < 0)
+        check_paths(s, err) < 0 || check_previews(s, err) < 0 || check_site(s, err) < 0)
         return ERR_INVALID;
     if (s->interval_ms != 0 && (s->interval_ms < INTERVAL_MIN_MS || s->interval_ms > DAY_MS))
         return err_set(err, ERR_INVALID, "--interval must be between 1s and 24h");

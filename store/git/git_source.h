@@ -77,6 +77,9 @@ struct git_settings {
     char **preview_env FIELD(.since = 11); /* replace @env for previews */
     size_t preview_env_n;
     bool preview_schedules FIELD(.since = 11); /* scheduled jobs run in previews too */
+    /* For a repository that has a Dockerfile and no Compose file: */
+    char *domain FIELD(.since = 12); /* the host name of its site; "": it has none */
+    int64_t port FIELD(.since = 12); /* the port of that site; 0: the one that it exposes */
 } RECORD(git_settings);
 
 struct git_source {

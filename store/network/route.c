@@ -46,6 +46,11 @@ static int check_host(const char *host, bool wildcard, struct err *err)
             : "use a name such as shop.example.com, and the xn-- form for international names");
 }
 
+int route_host_validate(const char *host, struct err *err)
+{
+    return check_host(host, false, err);
+}
+
 int route_path_validate(const char *path, struct err *err)
 {
     if (!*path || (path[0] == '/' && consists_of(path, LETTERS "/-._~@:+=", ROUTE_PATH_MAX) &&

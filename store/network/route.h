@@ -30,6 +30,9 @@ int route_validate(const struct route_spec *route, struct err *err);
  * ERR_INVALID. The message begins with @object, which names the service. */
 int routes_validate(const struct spec *spec, const char *object, struct err *err);
 
+/* Validate a host name that has no wildcard. Fails with ERR_INVALID. */
+int route_host_validate(const char *host, struct err *err);
+
 /* Validate the path of a route; "" is valid. Fails with ERR_INVALID. */
 int route_path_validate(const char *path, struct err *err);
 

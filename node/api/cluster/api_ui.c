@@ -14,8 +14,10 @@
 #include "node/frontend/ui/compose_upload.h"
 #include "node/frontend/ui/daemon_state_for_ui.h"
 #include "node/frontend/ui/login_links.h"
+#include "store/git/git_state.h"
 #include "store/level.h"
 #include "store/network/ui_site.h"
+#include "store/resource_owner.h"
 
 static char *page_url(const struct daemon *d)
 {
@@ -129,6 +131,45 @@ void api_compose_inspect(struct api_call *c, const void *request)
     api_reply(c, &source);
 }
 
+struct volume_search {
+    struct store *store;
+    const char *stack;
+    char *found;
+};
+
+static void match_left_volume(void *arg, const void *row)
+{
+    struct volume_search *search = arg;
+    const struct volume *volume = row;
+    const struct owner owner = owner_of_volume(search->store, volume);
+    if (!search->found && owner.kind == OWNER_STACK && str_equal(owner.stack, search->stack))
+        search->found = str_copy(volume->name);
+}
+
+/* A new app must not start on old data: a database would refuse its new password. */
+static int check_name_is_free(const struct api_call *c, const char *name, struct err *err)
+{
+    struct store *store = c->daemon->store;
+    cleanup_of(stack) struct stack stack = {0};
+    cleanup_of(git_source) struct git_source source = {0};
+    struct volume_search search = {store, name, NULL};
+    /* The job's own calls are then refused, whether the stack exists or not. */
+    if (!caller_sees(&c->caller, name))
+        return 0;
+    if (store_find(store, TABLE_STACK, name, &stack) == 0 ||
+        store_find(store, TABLE_GIT_SOURCE, name, &source) == 0)
+        return err_set_reason(err, ERR_EXISTS, REASON_STACK_EXISTS, name,
+                              "the name %.63s is taken: choose another one", name);
+    store_each(store, TABLE_VOLUME, match_left_volume, &search);
+    cleanup_free char *volume = search.found;
+    if (!volume && !git_stack_has_slot_data(store, name))
+        return 0;
+    return err_set_reason(
+        err, ERR_EXISTS, REASON_STACK_EXISTS, name,
+        "data is left from an earlier %.63s (%.80s): choose another name, or remove its volumes",
+        name, volume ? volume : "an anonymous volume");
+}
+
 void api_compose_start(struct api_call *c, const void *request)
 {
     const struct pasted_request *r = request;
@@ -136,10 +177,21 @@ void api_compose_start(struct api_call *c, const void *request)
     struct err err;
     record_copy(&pasted_request_type, r, &order.request);
     order.request.store_files |= store_level(c->daemon->store) >= DEPLOY_RECORD_LEVEL;
-    if (r->revision != 0 && stored_files_open(c, &order, &err) < 0)
+    if ((r->is_new && check_name_is_free(c, str_or_empty(r->stack), &err) < 0) ||
+        (r->revision != 0 && stored_files_open(c, &order, &err) < 0))
         api_fail(c, &err);
     else
         compose_upload_start(c, &order);
+}
+
+/* The request cannot name a catalog, so no caller can make the node fetch another address. */
+void api_template_start(struct api_call *c, const void *request)
+{
+    cleanup_of(pasted_order) struct pasted_order order = {
+        .catalog_cache = str_printf("%s/catalog", c->daemon->data_dir),
+        .catalog = str_copy(c->daemon->options.catalog)};
+    record_copy(&template_request_type, request, &order.wanted);
+    compose_upload_start(c, &order);
 }
 
 void api_compose_progress(struct api_call *c, const void *request)

@@ -12,6 +12,7 @@
 #include "node/network/ingress/routes.h"
 #include "node/network/ingress/traffic_log.h"
 #include "store/network/route.h"
+#include "store/task/task_serving.h"
 
 /* --- list ------------------------------------------------------------------------------------ */
 
@@ -40,6 +41,18 @@ static char *port_problem_of(struct daemon *d, const struct route_share *share)
     return steal(&message);
 }
 
+/* The proxy also leads to tasks that are starting, if there are no others. */
+static bool has_serving_task(struct daemon *d, const struct route_share *share)
+{
+    bool found = false;
+    for (size_t i = 0; i < share->tasks_n && !found; i++) {
+        cleanup_of(task) struct task task = {0};
+        found = store_get(d->store, TABLE_TASK, share->tasks[i].id, &task) == 0 &&
+                task_works(&task) && task_may_serve(&task);
+    }
+    return found;
+}
+
 static void describe(struct daemon *d, const struct route *route, const struct route_share *share,
                      struct route_info *info)
 {
@@ -54,6 +67,7 @@ static void describe(struct daemon *d, const struct route *route, const struct r
         .redirect = str_copy(spec->redirect),
         .weight = share->percent,
         .tasks = (int64_t)share->tasks_n,
+        .serves = has_serving_task(d, share),
         .paused = route->paused != NULL,
         .certificate = spec->tls,
         .problem = problem_of(d, route)};
@@ -65,8 +79,11 @@ static void describe(struct daemon *d, const struct route *route, const struct r
         return;
     cleanup_free char *name = sites_certificate_name(d, spec);
     info->certificate_state = sites_state(d, name);
-    if (store_find(d->store, TABLE_CERTIFICATE, name, &row) == 0)
+    if (store_find(d->store, TABLE_CERTIFICATE, name, &row) == 0) {
         info->certificate_until_ms = row.until_ms;
+        info->has_cluster_ca = row.origin == ORIGIN_CLUSTER;
+        info->has_certificate = row.origin != ORIGIN_STAND_IN && sites_is_valid_now(d, &row);
+    }
     info->dns_unchecked = spec->tls == ROUTE_TLS_ACME && row.origin == ORIGIN_STAND_IN &&
                           !row.problem && row.next_key.data.len == 0;
 }

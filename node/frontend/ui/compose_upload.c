@@ -44,6 +44,7 @@ struct compose_upload {
     char name[2 * NAME_BYTES + 1];
     int64_t token_id;
     int64_t index; /* of the state when it began */
+    bool is_template;
     int fds[FILES];
     struct api_call *call; /* until the process runs */
     struct err err;
@@ -83,8 +84,10 @@ static void step(void *self)
         if (!WIFEXITED(status))
             dprintf(p->fds[TEXT],
                     "wherry: killed by signal %d: the web UI limits the time and memory for a "
-                    "Compose file; use 'wherry deploy'\n",
-                    WTERMSIG(status));
+                    "%s'\n",
+                    WTERMSIG(status),
+                    p->is_template ? "catalog; use 'wherry template"
+                                   : "Compose file; use 'wherry deploy");
         controller_wake_in(p->controller, KEPT_MS);
     } else {
         controller_wake_in(p->controller, LOOK_MS);
@@ -95,7 +98,7 @@ static void work_start(void *arg)
 {
     struct compose_upload *p = arg;
     /* Not by its path: after an upgrade that is another release. */
-    const char *const argv[] = {"/proc/self/exe", "pasted", NULL};
+    const char *const argv[] = {"/proc/self/exe", p->is_template ? "template-job" : "pasted", NULL};
     struct process process = {.argv = argv,
                               .stdio = (int[]){PROCESS_NULL, p->fds[TEXT], p->fds[TEXT]},
                               .keep_fds = p->fds,
@@ -122,7 +125,7 @@ static void make_files(struct compose_upload *p, struct pasted_order given)
     cleanup_buf struct buf order = BUF_INIT;
     cleanup_free char *host = hostport_format(&ip, p->daemon->port + 1);
     given.host = host;
-    given.token = p->call->caller.secret;
+    given.token = p->is_template ? NULL : p->call->caller.secret;
     record_encode(&pasted_order_type, &given, &order);
     for (size_t i = 0; i < FILES; i++) {
         p->fds[i] = memfd_create("pasted", MFD_CLOEXEC);
@@ -146,7 +149,7 @@ void compose_upload_start(struct api_call *c, const struct pasted_order *order)
     size_t n = 0;
     for (const struct compose_upload *p = d->page->pasted; p; p = p->next)
         n++;
-    if (c->caller.trusted) {
+    if (c->caller.trusted && !order->catalog_cache) {
         api_fail_with(c, ERR_INVALID,
                       "cannot plan or deploy uploaded Compose files without a token: send a token, "
                       "or use 'wherry deploy'");
@@ -163,6 +166,7 @@ void compose_upload_start(struct api_call *c, const struct pasted_order *order)
                                  .daemon = d,
                                  .token_id = c->caller.token.id,
                                  .index = store_index(d->store),
+                                 .is_template = order->catalog_cache != NULL,
                                  .call = c};
     d->page->pasted = p;
     p->controller = controller_new(d, &ops, p);

@@ -18,6 +18,7 @@ SCOPE(api_page_link, GUARD_PUBLIC);
 SCOPE(api_page_rights, GUARD_PUBLIC);
 SCOPE(api_page_login, GUARD_PUBLIC);
 SCOPE(api_page_logout, GUARD_PUBLIC);
+SCOPE(api_template_start, GUARD_PUBLIC);
 
 /* --- marks ------------------------------------------------------------------------------------ */
 

@@ -24,6 +24,7 @@ static const struct data_entry {
 } data_entries[] = {
     {"backups", ENTRY_KEPT, NULL}, /* they say what belongs to the volumes */
     {"builds", 0, NULL},
+    {"catalog", 0, NULL},
     {"containers", 0, NULL},
     {"docker-link", 0, NULL},
     {"files", ENTRY_KEPT, NULL}, /* programs may have written to them */

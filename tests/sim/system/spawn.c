@@ -28,6 +28,11 @@ static struct child *prepare_child(const struct process *p, struct err *err)
         err_set(err, ERR_NOTFOUND, "%s is not installed", p->argv[0]);
         return NULL;
     }
+    /* It forks, which a modelled process cannot. */
+    if (str_equal(p->argv[1], "template-job")) {
+        err_set(err, ERR_UNSUPPORTED, "the simulation has no template catalog");
+        return NULL;
+    }
     struct child *c = world->children;
     while (c->state != CHILD_NONE)
         if (++c == world->children + CHILDREN) {

@@ -133,6 +133,7 @@ const struct tenant_request tenant_requests[] = {
             ",'networks':[{'network':'default'}],'routes':[{'host':'<host>','port':80}]")},
     {"compose.inspect", GETS_NO_READ, NAMED("stack")},
     {"compose.start", GETS_ITS_OWN, "{'stack':'<stack>','text':'services: {}'}"},
+    {"template.start", GETS_ITS_OWN, "{'name':'wordpress','stack':'<stack>'}"},
     {"compose.progress", GETS_NO_READ, "{'job':'<nonce>'}"},
     {"files.look", GETS_NO_READ, "{'stack':'<stack>','folder':'/root/<stack>'}"},
     {"files.look", GETS_ITS_OWN, "{'stack':'tenant','folder':'/root/<stack>'}"},

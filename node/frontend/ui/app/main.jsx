@@ -13,6 +13,7 @@ import "./screens.css";
 import "./forms.css";
 import "./change.css";
 import "./data.css";
+import "./new_app.css";
 
 const Top = ({ health }) => (
   <a class="top" href="#/">

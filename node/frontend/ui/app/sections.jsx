@@ -27,6 +27,7 @@ const SECTIONS = {
     ["Apps", Stacks, "service.list", { id: "stacks", alias: "apps" }],
     ["Domains", lazy("Ingress"), "ingress.list", { id: "ingress" }],
     ["Git", lazy("Git"), "git.list"],
+    ["New app", lazy("NewApp"), "compose.start", { id: "new", unlisted: true }],
     ["Deploy", lazy("Deploy"), "compose.start", { unlisted: true }],
   ],
   Nodes: [

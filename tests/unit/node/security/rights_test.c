@@ -170,6 +170,7 @@ static const struct {
     {"usage.list", "yyyy"},
     {"compose.inspect", "yynn"},
     {"compose.start", "yynn"},
+    {"template.start", "yynn"},
     {"compose.progress", "yynn"},
     {"logs.read", "yyyy"},
     {"logs.kept", "yyyy"},

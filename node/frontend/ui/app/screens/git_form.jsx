@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The dialog that adds or edits a git source, and what the git server then needs from it.
+// The fields of a git source, the dialog that adds or edits one, and what the git server then needs from it.
 import { Dialog } from "../actions.jsx";
 import { cluster, useCall } from "../cluster.js";
 import { Copyable, Field, listOf, More, useFields } from "../form.jsx";
 import { Check, Words } from "../widgets.jsx";
+import { DomainField, domainIn, PortField } from "./new_form.jsx";
 
 const AS_CLUSTER = ":cluster"; // as GIT_AS_CLUSTER
 const DAY_MS = 86400000;
@@ -11,7 +12,7 @@ const TEXTS = ["url", "dir", "username", "previews", "preview_domain"];
 const LINES = ["env", "preview_env"];
 const LISTS = ["files", "profiles", "preview_files"];
 // The unit that each is typed in. Empty stands for the default, which the API writes as 0.
-const NUMBERS = { interval_ms: 1000, max_bytes: 1 << 20, preview_limit: 1, preview_ttl_ms: DAY_MS };
+const NUMBERS = { interval_ms: 1000, max_bytes: 1 << 20, preview_limit: 1, preview_ttl_ms: DAY_MS, port: 1 };
 
 const isHttps = (url) => url.startsWith("https:");
 const isSsh = (url) => !!url && !/^https?:/.test(url);
@@ -32,7 +33,8 @@ function settingsOf(v, old) {
   for (const [key, unit] of Object.entries(NUMBERS)) settings[key] = Math.round(v[key] * unit);
   for (const key of LINES)
     if (v[key] !== old[key]?.join("\n")) settings[key] = v[key].split("\n").filter((line) => line.trim());
-  return { ...settings, known_hosts: v.known_hosts, preview_schedules: !!v.preview_schedules };
+  const domain = domainIn(v.domain);
+  return { ...settings, domain, known_hosts: v.known_hosts, preview_schedules: !!v.preview_schedules };
 }
 
 export const DeployKey = ({ text }) => (
@@ -125,7 +127,7 @@ const Options = ({ url, bind }) => (
   <More>
     <Field label="Compose files" placeholder="compose.yaml" {...bind("files")} />
     <Field label="Profiles" {...bind("profiles")} />
-    <Field label="Variables" rows="2" placeholder="NAME=value" hint="They are stored unencrypted." {...bind("env")} />
+    <Field label="Variables" rows="2" placeholder="NAME=value" hint="Viewers can read them." {...bind("env")} />
     <Check {...bind("prune")}>Remove services that are no longer in the file</Check>
     <Field label="Seconds between polls" type="number" min="1" step="any" placeholder="60" {...bind("interval_ms")} />
     <Field label="Size limit (MiB)" type="number" min="1" step="any" placeholder="256" {...bind("max_bytes")} />
@@ -160,58 +162,89 @@ function Owner({ current, ...props }) {
   );
 }
 
-/** Edits the source `old`, or adds one. */
-export function GitForm({ old, ...props }) {
+const Place = ({ v, bind }) => (
+  <>
+    <div class="pair">
+      <Field
+        label="Deploy"
+        options={[
+          ["branch", "A branch"],
+          ["tag", "The newest tag"],
+        ]}
+        {...bind("follow")}
+      />
+      {v.follow === "tag" ? (
+        <Field label="Tag pattern" required placeholder="v*" {...bind("tag")} />
+      ) : (
+        <Field label="Branch" placeholder="the default one" {...bind("branch")} />
+      )}
+    </div>
+    <Field label="Directory (optional)" hint="Where the Compose file or the Dockerfile is." {...bind("dir")} />
+  </>
+);
+
+const Site = ({ bind }) => (
+  <>
+    <DomainField without="It is for a repository with only a Dockerfile: a Compose file names its own." {...bind("domain")} />
+    <PortField hint="Leave it empty to use the Dockerfile's EXPOSE." {...bind("port")} />
+  </>
+);
+
+/** The values of a form for the source `old`, or for a new one; the `request` that they make; and the form's `parts`. */
+export function useGitFields(old, name = old?.name ?? "") {
   const before = old?.settings ?? {};
   const isAdmin = cluster.session.role === "admin";
   const [v, bind] = useFields({
     ...valuesOf(before),
-    name: old?.name ?? "",
+    name,
     // The token of a login link expires soon, and an admin's edit must not widen a source's rights.
     run_as: isAdmin ? old?.owner || AS_CLUSTER : "",
   });
   const settings = settingsOf(v, before);
   const { url } = settings;
-  const name = v.name.trim();
   const request = {
-    name,
+    name: v.name.trim(),
     settings,
     token: isHttps(url) ? v.token?.trim() : "",
     new_key: isSsh(url) && !!v.new_key,
     adopt: !!v.adopt,
     run_as: v.run_as,
   };
+  const parts = {
+    repository: (
+      <>
+        <Field label="Repository URL" required placeholder="https://git.example.com/shop.git" {...bind("url")} />
+        <Credentials {...{ url, old, bind }} />
+      </>
+    ),
+    place: <Place {...{ v, bind }} />,
+    site: <Site bind={bind} />,
+    options: <Options {...{ url, bind }} />,
+    owner: isAdmin ? (
+      <Owner current={old?.owner} {...bind("run_as")} />
+    ) : (
+      <small>It deploys with the rights of your token, and stops when that expires or is revoked.</small>
+    ),
+  };
+  return { v, bind, request, parts };
+}
+
+/** Edits the source `old`, or adds one. */
+export function GitForm({ old, ...props }) {
+  const { v, bind, request, parts } = useGitFields(old);
+  const { name } = request;
   return (
     <Dialog {...props} form label={old ? "Save" : "Add"} request={request} result={nextSteps}>
       {!old && <Field label="Stack name" required {...bind("name")} />}
-      <Field label="Repository URL" required placeholder="https://git.example.com/shop.git" {...bind("url")} />
-      <Credentials {...{ url, old, bind }} />
-      <div class="pair">
-        <Field
-          label="Deploy"
-          options={[
-            ["branch", "A branch"],
-            ["tag", "The newest tag"],
-          ]}
-          {...bind("follow")}
-        />
-        {v.follow === "tag" ? (
-          <Field label="Tag pattern" required placeholder="v*" {...bind("tag")} />
-        ) : (
-          <Field label="Branch" placeholder="the default one" {...bind("branch")} />
-        )}
-      </div>
-      <Field label="Directory (optional)" hint="Where the Compose file is in the repository." {...bind("dir")} />
+      {parts.repository}
+      {parts.place}
       {!old?.stack.deployed && cluster.services.some((s) => s.stack === name) && (
         <Check {...bind("adopt")}>Take over the existing stack {name}</Check>
       )}
+      <More title="Domain and port">{parts.site}</More>
       <Previews {...{ v, bind }} />
-      <Options {...{ url, bind }} />
-      {isAdmin ? (
-        <Owner current={old?.owner} {...bind("run_as")} />
-      ) : (
-        <small>It deploys with the rights of your token, and stops when that expires or is revoked.</small>
-      )}
+      {parts.options}
+      {parts.owner}
       {old && <small>Saving deploys the newest commit again.</small>}
     </Dialog>
   );

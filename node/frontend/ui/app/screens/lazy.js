@@ -9,6 +9,7 @@ export { AcceptDialog, Git } from "./git.jsx";
 export { Graphs } from "./graphs.jsx";
 export { Ingress } from "./ingress.jsx";
 export { MoveDialog } from "./move_volume.jsx";
+export { NewApp } from "./new_app.jsx";
 export { Notifications } from "./notifications.jsx";
 export { People } from "./people.jsx";
 export { Registries } from "./registries.jsx";

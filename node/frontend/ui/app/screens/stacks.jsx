@@ -21,14 +21,14 @@ export function stacksOf(services) {
 
 export const NewAppLink = () =>
   may("compose.start") && (
-    <a class="button primary" href="#/deploy">
+    <a class="button primary" href="#/new">
       New app
     </a>
   );
 export const FirstStack = () => (
   <Card>
     <Empty>
-      No stacks yet. {may("compose.start") && <a href="#/deploy">Paste a Compose file to deploy your first stack.</a>}
+      No stacks yet. {may("compose.start") && <a href="#/new">Create your first app.</a>}
     </Empty>
   </Card>
 );
