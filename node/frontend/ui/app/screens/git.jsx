@@ -231,7 +231,7 @@ function Source({ source }) {
           "Deployed commit": <Commits {...stack} />,
           Since: stack.since_ms && <Ago ms={stack.since_ms} />,
           Polls: source.polling && !source.paused ? "now" : `every ${span(settings.interval_ms || 60000)}`,
-          "Deploys as": source.owner ? `token ${source.owner}` : "an admin",
+          "Deploys as": source.owner ? source.rights : "an admin",
         }}
       />
       {stack.log && (
