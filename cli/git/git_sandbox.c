@@ -241,6 +241,8 @@ int git_sandbox_lock(struct err *err)
 {
     if (chroot(GIT_WORK) < 0 || chdir("/") < 0)
         return err_errno(err, errno, "enter the checkout");
+    if (mkdir(GIT_GENERATED, 0755) < 0 || lchown(GIT_GENERATED, SANDBOX_NOBODY, SANDBOX_NOBODY) < 0)
+        return err_errno(err, errno, "create a directory beside the checkout");
     clearenv();
     if (start_cleaner(err) < 0)
         return err->code;

@@ -19,6 +19,7 @@
 
 #define GIT_WORK        "/work"
 #define GIT_CHECKOUT    "/repository" /* relative to GIT_WORK */
+#define GIT_GENERATED   "/generated"  /* likewise; a build does not copy what is there */
 #define GIT_KNOWN_HOSTS "/home/known_hosts"
 
 /* A callback that runs git for the request @order, and stores the result in @answer. */
@@ -30,7 +31,8 @@ typedef void (*git_stage_cb)(const struct git_order *order, struct git_answer *a
 int git_sandbox_run(const struct git_order *order, git_stage_cb stage, struct git_answer *ret,
                     struct err *err);
 
-/* Make GIT_WORK the root directory, empty the environment, and give up root. */
+/* Make GIT_WORK the root directory, empty the environment, and give up root. Only the new
+ * directory GIT_GENERATED is writable afterwards. */
 int git_sandbox_lock(struct err *err);
 
 /* Delete all files in GIT_WORK, which frees their memory. This does nothing unless

@@ -10,7 +10,6 @@
 #include "base/fs/file.h"
 #include "base/net/proxy_variables.h"
 #include "base/reason.h"
-#include "base/sandbox/sandbox.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/git/branch_preview.h"
@@ -28,11 +27,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
-
-/* It is beside the checkout, so that a build does not copy the file that is written there. */
-#define GENERATED "/generated"
 
 enum {
     ORDER_MAX = 4 << 20,
@@ -87,7 +82,7 @@ static int load_checkout(struct cli *cli, const struct git_order *order,
                          struct err *err)
 {
     const struct git_settings *s = &order->settings;
-    const char *generated = GENERATED "/compose.yaml";
+    const char *generated = GIT_GENERATED "/compose.yaml";
     const int rv = project_load(cli, &options, order->stack.name, ret, err);
     if (rv == 0 && *str_or_empty(s->domain))
         cli_warn("the domain %s is not used, because the repository has a Compose file: name the "
@@ -198,9 +193,6 @@ static int deploy(struct cli *cli, struct git_order *order, struct git_answer *a
     if (*str_or_empty(answer->outcome.error))
         return 0;
     record_release(&git_credentials_type, &order->credentials);
-    if (mkdir(GIT_WORK GENERATED, 0755) < 0 ||
-        lchown(GIT_WORK GENERATED, SANDBOX_NOBODY, SANDBOX_NOBODY) < 0)
-        return err_errno(err, errno, "create a directory beside the checkout");
     if ((!row->applied &&
          git_tree_prepare(GIT_WORK GIT_CHECKOUT, max_bytes, git_stack_is_preview(row), err) < 0) ||
         git_sandbox_lock(err) < 0)
