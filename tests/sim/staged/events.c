@@ -131,5 +131,5 @@ STAGED_RUN(events_call_a_node_a_node)
 {
     form_cluster_of(2);
     const char *events = succeeds(N1, "cluster events");
-    expect(lines(events, "join, node") && !lines(events, "member"));
+    expect(lines(events, "let a node join") && !lines(events, "member"));
 }
