@@ -18,8 +18,8 @@ w 1 deploy -f "$(
     } | compose sites
 )" >/dev/null || exit 1
 
-written_kib() { sync -f "$LAB_DATA/1" && awk '{print $7 / 2}' "/sys/block/$(basename "$(findmnt -no SOURCE "$LAB_DATA/1")")/stat"; }
-cpu_ms() { awk -v hz="$(getconf CLK_TCK)" '{print ($14 + $15) * 1000 / hz}' "/proc/$(daemon_pid 1)/stat"; }
+written_kib() { sync -f "$LAB_DATA/1" && awk '{printf "%d", $7 / 2}' "/sys/block/$(basename "$(findmnt -no SOURCE "$LAB_DATA/1")")/stat"; }
+cpu_ms() { awk -v hz="$(getconf CLK_TCK)" '{printf "%d", ($14 + $15) * 1000 / hz}' "/proc/$(daemon_pid 1)/stat"; }
 visit_all() { for i in $(seq "$services"); do in_host 1 curl -s -o /dev/null -H "Host: site$i.test" "$PREFIX.1"; done; }
 sleep_until() { while ((SECONDS < $1)); do sleep 1; done; }
 

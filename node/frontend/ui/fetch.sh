@@ -3,8 +3,10 @@
 # fetch.sh FROM TO: install exactly what FROM/package-lock.json names in TO/node_modules. No package's script is run.
 # To change a version: npm install --package-lock-only --omit-lockfile-registry-resolved --save-exact NAME@VERSION
 set -e
-! cmp -s "$1/package-lock.json" "$2/node_modules/.fetched" || exit 0
 mkdir -p "$2"
+exec 8>"$2/.lock" # tests that run side by side fetch into one directory
+flock 8
+! cmp -s "$1/package-lock.json" "$2/node_modules/.fetched" || exit 0
 cp "$1"/package{,-lock}.json "$2/"
 cd "$2"
 npm=(npm)
