@@ -191,7 +191,7 @@ spec() { w 1 inspect opts.full | jq -e "$1" >/dev/null; }
 test_case "inspect shows the options" spec '.[0].spec.options | .shm_bytes == 16777216 and .cap_add == ["CHOWN", "NET_RAW"]'
 test_case "and the labels of the file" spec '[.[0].spec.labels[].key] == ["from.file", "own"]'
 sed -i 's/shm_size: 16m/shm_size: 32m/' "$file"
-test_case "a plan names what changes" grep -q 'shm_bytes' <(w 1 plan -f "$file")
+test_case "a plan names what changes" grep -q 'shm_size' <(w 1 plan -f "$file")
 plan_bad() { sed 's/cap_drop: \[ALL\]/cap_drop: [FLY]/' "$file" >"$folder/bad.yaml" && w 1 plan -f "$folder/bad.yaml"; }
 test_case "nonsense is refused where it stands" says 'bad.yaml:[0-9]+:[0-9]+: services.full.cap_drop: .FLY. must be a Linux capability' plan_bad
 
