@@ -123,7 +123,8 @@ int usage_history_print(struct cli *cli, const struct usage_history_options *opt
     for (size_t i = 0; i < reply.warnings_n; i++)
         cli_warn("%s", reply.warnings[i]);
     if (reply.lines_omitted > 0)
-        cli_warn("%" PRId64 " less busy services and sites are left out; to see one, name it",
+        cli_warn("%" PRId64
+                 " less busy services and sites are left out; to see them, name their stack",
                  reply.lines_omitted);
     return 0;
 }

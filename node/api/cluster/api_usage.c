@@ -75,12 +75,27 @@ struct asked_node {
     char *name;
 };
 
+/* What has been removed may still have a history. */
+static bool is_name_unknown(const struct inquiry *q)
+{
+    struct daemon *d = q->call->daemon;
+    cleanup_of(stack) struct stack stack = {0};
+    cleanup_of(service) struct service service = {0};
+    return *q->name && q->block.series_n == 0 && !d->stopping &&
+           store_find(d->store, TABLE_STACK, q->name, &stack) < 0 &&
+           store_find(d->store, TABLE_SERVICE, q->name, &service) < 0;
+}
+
 static void count_node(struct inquiry *q)
 {
     if (--q->waiting > 0)
         return;
     usage_chart_describe(&q->block, daemon_now_ms(q->call->daemon), &q->reply);
-    api_reply(q->call, &q->reply);
+    if (is_name_unknown(q))
+        api_fail_reason(q->call, ERR_NOTFOUND, REASON_NO_SUCH_STACK_OR_SERVICE, q->name,
+                        "no such stack or service: %.130s (see 'wherry ls')", q->name);
+    else
+        api_reply(q->call, &q->reply);
     inquiry_free(q);
 }
 

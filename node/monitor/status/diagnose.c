@@ -47,12 +47,18 @@ struct health_finding *diagnose_add(struct health_reply *to, int reason, const c
 
 void diagnose_offer(struct health_finding *finding, const char *kind, struct action_names names)
 {
-    if (finding)
-        LIST_ADD(finding->actions) = (struct finding_action){.kind = str_copy(kind),
-                                                             .name = str_copy(names.name),
-                                                             .volume = str_copy(names.volume),
-                                                             .node = str_copy(names.node),
-                                                             .commit = str_copy(names.commit)};
+    if (!finding)
+        return;
+    size_t at = finding->actions_n;
+    LIST_ADD(finding->actions) = (struct finding_action){0};
+    /* Removing a node gives its data up, so it comes after the steps that get data back. */
+    for (; at > 0 && str_equal(finding->actions[at - 1].kind, ACTION_REMOVE_NODE); at--)
+        finding->actions[at] = finding->actions[at - 1];
+    finding->actions[at] = (struct finding_action){.kind = str_copy(kind),
+                                                   .name = str_copy(names.name),
+                                                   .volume = str_copy(names.volume),
+                                                   .node = str_copy(names.node),
+                                                   .commit = str_copy(names.commit)};
 }
 
 static const char *date(int64_t ms, char out[DATE_TEXT])

@@ -7,6 +7,7 @@
 #include "node/task/daemon_state_for_tasks.h"
 #include "runtime/container/inspect/stats.h"
 #include "store/network/route.h"
+#include "store/network/ui_site.h"
 
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -63,13 +64,14 @@ static int compare_usage_routes(const void *a, const void *b)
                   ((const struct usage_route *)b)->address);
 }
 
+/* The web UI is left out, because its calls wait for changes and would look slow. */
 static void list_routes(struct usage_reading *reading, struct store *store)
 {
     struct service *services;
     size_t n;
     store_routed(store, &services, &n);
     for (size_t i = 0; i < n; i++)
-        for (size_t k = 0; k < services[i].spec.routes_n; k++) {
+        for (size_t k = 0; k < services[i].spec.routes_n && !ui_site_is(&services[i]); k++) {
             const struct route_spec *route = &services[i].spec.routes[k];
             LIST_ADD(reading->routes) = (struct usage_route){
                 traffic_address(route), str_printf("%s%s", route->host, str_or_empty(route->path)),

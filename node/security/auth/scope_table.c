@@ -67,7 +67,7 @@ SCOPE(api_network_remove, GUARD_CHANGE);
 /* They count or add up. */
 SCOPE(api_status, GUARD_HANDLER);
 SCOPE(api_usage_list, GUARD_HANDLER);
-SCOPE(api_usage_history, GUARD_HANDLER, .form = FORM_OBJECT);
+SCOPE(api_usage_history, GUARD_HANDLER, .missing = REASON_NO_SUCH_STACK_OR_SERVICE);
 SCOPE(api_offsite_list, GUARD_HANDLER);
 SCOPE(api_offsite_progress, GUARD_HANDLER);
 SCOPE(api_stack_usage, GUARD_HANDLER, NAMED, .missing = REASON_NO_SUCH_STACK);

@@ -42,6 +42,7 @@ STAGED_RUN(usage_is_recorded_unasked_and_outlasts_restarts_and_moves)
     expect(count_steps(N1, "--since 130m --until 110m") >= 20);
     expect(count_steps(N2, "--since 110m --until 90m") >= 20);
     expect(count_steps(N2, "--since 90m --until 70m --node n2") == 0);
+    exits(err_exit_status(ERR_NOTFOUND), N1, "cluster usage --since 4h shop.test");
     expect(lines(succeeds(N1, "cluster usage --since 4h"), "^shop .* deploy [12] by ") == 2);
 }
 

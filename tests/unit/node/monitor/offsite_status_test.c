@@ -205,7 +205,7 @@ static void a_lost_volume_with_a_backup_gets_its_restore_command(void **state)
     read_advice();
     assert_text_has("app_a was backed up 1h ago: restore it with 'wherry volume restore app_a --at "
                     "latest --node NODE'\n");
-    assert_text_has("[remove-node  n2][restore app_a n2]");
+    assert_text_has("[restore app_a n2][remove-node  n2]");
     assert_null(strstr(text.data, "[restore app_b"));
     assert_text_has("app.b: it resumes when n3 is back");
     assert_null(strstr(text.data, "app_b was"));
