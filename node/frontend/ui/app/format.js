@@ -22,6 +22,13 @@ export function span(ms) {
   return s < 172800 ? `${Math.floor(s / 3600)} h` : `${Math.floor(s / 86400)} days`;
 }
 
+/** The host name in `text`, which people paste from the address bar. */
+export const plainHost = (text = "") =>
+  text
+    .trim()
+    .toLowerCase()
+    .replace(/^https?:\/\/|\/$/g, "");
+
 /** True when each word of `filter` is in one of `texts`. */
 export function matches(filter, ...texts) {
   const all = texts.join(" ").toLowerCase();

@@ -3,8 +3,9 @@
 import { Dialog } from "../actions.jsx";
 import { cluster, useCall } from "../cluster.js";
 import { Copyable, Field, listOf, More, useFields } from "../form.jsx";
+import { plainHost } from "../format.js";
 import { Check, Words } from "../widgets.jsx";
-import { DomainField, domainIn, PortField } from "./new_form.jsx";
+import { DomainField, PortField } from "./new_form.jsx";
 
 const AS_CLUSTER = ":cluster"; // as GIT_AS_CLUSTER
 const DAY_MS = 86400000;
@@ -33,7 +34,7 @@ function settingsOf(v, old) {
   for (const [key, unit] of Object.entries(NUMBERS)) settings[key] = Math.round(v[key] * unit);
   for (const key of LINES)
     if (v[key] !== old[key]?.join("\n")) settings[key] = v[key].split("\n").filter((line) => line.trim());
-  const domain = domainIn(v.domain);
+  const domain = plainHost(v.domain);
   return { ...settings, domain, known_hosts: v.known_hosts, preview_schedules: !!v.preview_schedules };
 }
 

@@ -62,13 +62,6 @@ export function variablesIn(text = "") {
   return lines.map((line) => line.trimStart());
 }
 
-/** People paste a domain from the address bar. */
-export const domainIn = (text = "") =>
-  text
-    .trim()
-    .toLowerCase()
-    .replace(/^https?:\/\/|\/$/g, "");
-
 /** A token that is limited to stacks can use only their names. */
 export const firstName = (wish = "") => {
   const { stacks } = cluster.session;

@@ -3,13 +3,12 @@
 import { useState } from "preact/hooks";
 import { useLoad } from "../cluster.js";
 import { Field, More, useFields } from "../form.jsx";
-import { matches } from "../format.js";
+import { matches, plainHost } from "../format.js";
 import { Empty, Filter, Head, Outside, Problem } from "../widgets.jsx";
 import {
   ABOVE,
   deployNew,
   DomainField,
-  domainIn,
   firstName,
   NameField,
   NewForm,
@@ -67,7 +66,7 @@ function Install({ template, about }) {
 
   async function create(report) {
     const given = required.map((name) => `${name}=${v[`$${name}`] ?? ""}`);
-    const domains = [domainIn(v.domain)].filter(Boolean);
+    const domains = [plainHost(v.domain)].filter(Boolean);
     const request = { name: template, stack, domains, variables: [...variablesIn(v.variables), ...given] };
     report("Reading the template…");
     const { report: found, text, files } = JSON.parse((await runJob("template.start", request)).project);

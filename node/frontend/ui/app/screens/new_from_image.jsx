@@ -2,11 +2,11 @@
 // A new app from an image: the form becomes an ordinary Compose file and its .env.
 import { toHex } from "../api.js";
 import { Field, useFields } from "../form.jsx";
+import { plainHost } from "../format.js";
 import { loadLibrary } from "../lazy.jsx";
 import {
   deployNew,
   DomainField,
-  domainIn,
   firstName,
   NameField,
   NewForm,
@@ -31,7 +31,7 @@ async function projectOf(v) {
   const { stringify } = await loadLibrary("yaml");
   const variables = variablesIn(v.variables).map((line) => line.match(/^(\w+)=(.*)$/s).slice(1));
   const volumes = volumesIn(v.directories);
-  const host = domainIn(v.domain);
+  const host = plainHost(v.domain);
   const web = {
     image: v.image.trim(),
     ...(variables.length && { environment: Object.fromEntries(variables.map(([name]) => [name, `\${${name}}`])) }),
