@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/plan/access_changes.h"
+#include "node/plan/dropped_hosts.h"
 #include "node/plan/setting_changes.h"
 #include "node/plan/slot_changes.h"
 #include "node/plan/storage_changes.h"
@@ -124,6 +125,7 @@ void dangers_compare(const struct plan_states *states, const struct plan_facts *
     FOR_EACH_IN_STACK (new, &c.after)
         compare_servers(&c, new);
     access_changes_find(&c);
+    dropped_hosts_find(&c);
 }
 
 void dangers_find_unset(const struct plan_states *states, const struct plan_facts *facts,

@@ -140,7 +140,7 @@ await test("update: a stack from the command line opens with its files, and keep
   assert.deepEqual(await page.locator(".diff > div").allTextContents(), ["+ environment: SIZE=large"]);
   await audit("update");
   await button("Deploy notes").click();
-  await see("Deploy of notes accepted");
+  await see(/Deploy of notes (accepted|is done)/);
   assert.deepEqual((await inspect("notes.app")).spec.environment.sort(), ["COLOUR=green", "SHAPE=round", "SIZE=large"]);
   await button("Show plan").click();
   await see("All services are up to date.");
@@ -163,7 +163,7 @@ const environment = async (name) => (await inspect(name)).spec.environment.sort(
 async function planAndDeploy(stack) {
   await button("Show plan").click();
   await button(`Deploy ${stack}`).click();
-  await see(`Deploy of ${stack} accepted`);
+  await see(new RegExp(`Deploy of ${stack} (accepted|is done)`));
 }
 
 await test("a stack's history rolls it back, and Update then edits the variables and env_file that run", async () => {
@@ -248,7 +248,7 @@ await test("two people edit a stack: a name in use is pointed out, and an outdat
   await other.goto(`${url}#/deploy/pair`);
   await other.getByLabel("Variables (.env)").fill("COLOUR=theirs");
   for (const name of ["Show plan", "Deploy pair"]) await other.getByRole("button", { name }).click();
-  await other.getByText("Deploy of pair accepted").waitFor();
+  await other.getByText(/Deploy of pair (accepted|is done)/).waitFor();
   await other.close();
 
   await button("Deploy pair").click();
@@ -337,7 +337,7 @@ await test("deploy: dropped files, plan, button; an update shows its diff", asyn
   ]);
   await audit("deploy-plan");
   await button("Deploy blog").click();
-  await see("Deploy of blog accepted");
+  await see(/Deploy of blog (accepted|is done)/);
   assert.deepEqual((await inspect("blog.app")).spec.environment, ["COLOUR=blue"]);
   await page.reload();
   assert.equal(await page.getByLabel("Variables (.env)").inputValue(), "COLOUR=blue");

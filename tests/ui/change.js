@@ -45,7 +45,7 @@ async function showPlan(stack) {
 
 async function deployPlan(stack) {
   await submit(`Deploy ${stack}`);
-  await see(`Deploy of ${stack} accepted`, "dialog");
+  await see(new RegExp(`Deploy of ${stack} (accepted|is done|has failed)`), "dialog");
   await confirm("Close");
 }
 
@@ -139,7 +139,7 @@ for (const [size, where] of [
     assert.doesNotMatch(await page.locator("dialog").textContent(), /sesame/);
     await look("review");
     await submit(`Deploy ${stack}`);
-    await see(`Deploy of ${stack} accepted`, "dialog");
+    await see(`Deploy of ${stack} is done`, "dialog");
     await look("review-deployed");
     await confirm("Close");
     await serves(`${stack}.test`, "welcome");
@@ -288,7 +288,7 @@ await test("a renamed volume comes first in the plan, and needs its own confirma
   await audit("plan-dangerous");
   await field("Accept 1 dangerous change").check();
   await button("Deploy store").click();
-  await see("Deploy of store accepted");
+  await see("Deploy of store is done");
   const saved = await lab('cd "$LAB_RUN" && w 1 checkout -o out store >/dev/null && base64 out/a.ini');
   assert.equal(Buffer.from(saved, "base64").toString(), "\ufeffa=2\r\nb=3\r\n");
 });
@@ -385,6 +385,91 @@ await test("a git app says what belongs in the repository, and its source's vari
   await group("Deploy 2").getByText("Log", { exact: true }).click();
   await group("Deploy 2").locator("pre", { hasText: "environment (TITLE)" }).waitFor();
   await audit("deploys-git");
+});
+
+await test("the dialog follows a rollout to its end, and a failed one comes with its cause and Roll back", async () => {
+  const files = { "web.env": WEB_ENV, ".env": "PASSWORD=sesame\nLEFT=l\nRIGHT=r" };
+  const change = async (name, value) => {
+    await input("web", name).fill(value);
+    await showPlan("ends");
+    await submit("Deploy ends");
+  };
+  await deploy("ends", { ...files, "compose.yaml": site("ends") });
+  await go("stacks/ends/variables");
+  await change("GREETING", "welcome");
+  await see("Deploy of ends is done", "dialog");
+  await audit("rollout-done");
+  await confirm("Close");
+  await change("MODE", "odd");
+  await see("Deploy of ends has failed", "dialog");
+  await see("unknown mode <b>odd", "dialog");
+  await audit("rollout-failed");
+  await page.locator("dialog").getByRole("button", { name: "Roll back" }).click();
+  await see("+ environment: MODE=on", "dialog");
+  await confirm("Roll back");
+  await serves("ends.test", "welcome");
+
+  await deploy("ends", { ...files, "compose.yaml": site("ends").replace("3s}", "3s, failure_action: rollback}") });
+  await page.reload();
+  await change("MODE", "odder");
+  await see("Deploy of ends has failed, and was rolled back", "dialog");
+  await see("unknown mode <b>odder", "dialog");
+  await audit("rollout-undone");
+  await confirm("Close");
+  await lab("w 1 rm ends");
+});
+
+await test("the plan names the settings that keep a changed domain, and a pasted URL is a domain", async () => {
+  await deploy("moved", {
+    "compose.yaml": `services:
+  web:
+    image: demo/busybox:1
+    pull_policy: never
+    command: [serve, --origin=old.test]
+    environment:
+      SITE_URL: https://user:sesame@Old.test/
+      COOKIES: .old.test
+      OTHERS: admin@old.test bold.test www.old.test old.test.example old.tester
+    deploy: {replicas: 0}
+    x-wherry: {ingress: "old.test:80"}
+`,
+  });
+  await go("stacks/moved/domains");
+  await field("Domain 1").fill("https://New.Test/");
+  await showPlan("moved");
+  assert.ok((await diff()).includes("+ x-wherry.ingress: new.test:80"));
+  const warning = "moved.web still has old.test in command, COOKIES, SITE_URL, but the stack no longer serves that name";
+  await see(warning, "dialog");
+  await audit("review-old-domain");
+  await confirm("Close");
+  await button("Discard").click();
+  const plan = (edit) => lab(`cd "$LAB_RUN/moved" && sed -i '${edit}' compose.yaml && { w 1 plan 2>&1 || true; }`);
+  assert.doesNotMatch(await plan('s/"old.test:80"/[&, "new.test:80"]/'), /still has/);
+  assert.ok((await plan('s/"old.test:80", //')).includes(warning));
+});
+
+await test("an app from a Dockerfile changes its domain and port in the Domains tab", async () => {
+  await lab(`cd "$LAB_RUN" && ssh-keygen -q -t ed25519 -N '' -f plain.key &&
+    cat plain.key.pub >>"$LAB_DATA/git/authorized_keys" &&
+    w 1 git add --ssh-key plain.key --domain plain.test --port 81 -e HOME_URL=https://plain.test plain git@$PREFIX.212:plain &&
+    w 1 git sync plain`);
+  await go("stacks/plain/domains");
+  await field("Domain").fill("https://Other.Test/");
+  await field("Container port").fill("80");
+  await audit("domains-dockerfile");
+  await button("Save the domain of plain").click();
+  await see("plain.test is still in HOME_URL", "dialog");
+  await confirm("Save");
+  await serves("other.test", "plain");
+  for (const [name, text] of [
+    ["Variables", "gets them as environment variables"],
+    ["Settings", "built from the Dockerfile"],
+    ["Domains", "https://other.test"],
+  ]) {
+    await tab(name);
+    await see(text, ".screen > .tabs ~ *");
+    assert.doesNotMatch(await page.locator(".screen").textContent(), /the Compose file/i);
+  }
 });
 
 await test("a viewer sees the values, but no file and no button", async () => {

@@ -13,8 +13,10 @@ test_case "the forms change only what they must in a file" node "$top/tests/ui/e
 prepare() {
     git_server_start ssh && repository blog && site blog one &&
         echo '    environment: [TITLE]' >>"$work/blog/compose.yaml" && push blog &&
+        repository plain && printf '%s\n' 'FROM demo/busybox:1' 'RUN echo plain >/index.html' 'STOPSIGNAL SIGKILL' \
+        'CMD ["httpd", "-f", "-h", "/"]' >"$work/plain/Dockerfile" && push plain &&
         w 1 backup target set --schedule off "$LAB_DATA/vault"
 }
-test_case "there are a repository and a backup target" prepare
+test_case "there are repositories and a backup target" prepare
 [ "$failed" != 0 ] || browser_cases change.js
 finish

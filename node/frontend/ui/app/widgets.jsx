@@ -276,7 +276,9 @@ export const Diff = ({ lines }) =>
 export const Changes = ({ items }) =>
   items.map((item) => (
     <div>
-      <State is={item.action} /> <b>{item.object}</b>
+      {/* Beside a diff, the dash of an idle state would read as a removal. */}
+      {tone(item.action) === "idle" ? <span class="state idle">{item.action}</span> : <State is={item.action} />}{" "}
+      <b>{item.object}</b>
       {item.node && ` on ${item.node}`}
       {!(item.action === "create" && item.diff?.length) && <small>{item.detail}</small>}
       <Diff lines={item.diff ?? []} />

@@ -3,7 +3,8 @@
 import { useState } from "preact/hooks";
 import { Action, isJob } from "../actions.jsx";
 import { cluster, may } from "../cluster.js";
-import { Field } from "../form.jsx";
+import { Field, useFields } from "../form.jsx";
+import { plainHost } from "../format.js";
 import { Address, Card, Check, Outside, Words } from "../widgets.jsx";
 import { ChangeForm, Value } from "./change_form.jsx";
 
@@ -16,6 +17,22 @@ const split = (pair) => [pair.split("=", 1)[0], pair.replace(/^[^=]*=?/, "")];
 function mayBeSecret(services, value) {
   const having = services.flatMap((s) => s.settings).filter((s) => s.value.includes(value));
   return !!value && (!having.length || having.some((s) => s.masked && !s.masked.includes(value)));
+}
+
+/** For a repository without a Compose file, cli/git/dockerfile_project.c makes one service with this label. */
+const isFromDockerfile = (services) =>
+  services.some((s) => valuesOf(s, "labels").some(({ value }) => value.startsWith("wherry.from-dockerfile")));
+
+function SaveSource({ source, settings, children, ...props }) {
+  // The token of a login link expires soon, and an admin's edit must not widen a source's rights.
+  const run_as = cluster.session.role === "admin" ? source.owner || AS_CLUSTER : "";
+  const request = { name: source.name, settings: { ...source.settings, ...settings }, run_as };
+  return (
+    <Action primary verb="git.set" label="Save" request={request} {...props}>
+      {children}
+      {!run_as && " From now on, the source deploys with the rights of your token, and stops when that expires."}
+    </Action>
+  );
 }
 
 function InRepository({ git: { source }, children }) {
@@ -49,12 +66,6 @@ function GitVariables({ git: { source, row }, services }) {
     setTyped(items.flatMap((i) => (i !== item ? [i] : fields ? [{ ...i, ...fields }] : [])));
   const lines = items.filter((i) => i.name).map(({ name, value }) => `${name}=${value}`);
   const isEditable = may("git.set");
-  const request = {
-    name: source.name,
-    settings: { ...source.settings, [list]: lines },
-    // The token of a login link expires soon, and an admin's edit must not widen a source's rights.
-    run_as: cluster.session.role === "admin" ? source.owner || AS_CLUSTER : "",
-  };
   return (
     <Card
       title={list === "env" ? "Variables of the git source" : "Variables of all previews"}
@@ -68,7 +79,10 @@ function GitVariables({ git: { source, row }, services }) {
     >
       <div class="pad" role="group" aria-label="Variables of the git source">
         <small>
-          {"The Compose file uses them as ${NAME}. They are stored unencrypted, and viewers can read them."}
+          {isFromDockerfile(services)
+            ? "The app gets them as environment variables."
+            : "The Compose file uses them as ${NAME}."}{" "}
+          They are stored unencrypted, and viewers can read them.
         </small>
         {items.map((item, i) => (
           <div key={i} class="setting">
@@ -95,19 +109,15 @@ function GitVariables({ git: { source, row }, services }) {
         {isEditable && (
           <div class="tools">
             <button onClick={() => setTyped([...items, { name: "", value: "", isNew: true }])}>Add a variable</button>
-            <Action
-              primary
-              verb="git.set"
-              label="Save"
+            <SaveSource
+              source={source}
+              settings={{ [list]: lines }}
               subject={`the variables of ${source.name}`}
               disabled={JSON.stringify(lines) === JSON.stringify(stored)}
-              request={request}
               after={() => setTyped(null)}
             >
               Deploys the newest commit again with these variables.
-              {!request.run_as &&
-                " From now on, the source deploys with the rights of your token, and stops when that expires."}
-            </Action>
+            </SaveSource>
           </div>
         )}
       </div>
@@ -155,7 +165,9 @@ export const AppVariables = (props) => (
     adding={ADD_VARIABLE}
     inGit={(services) => (
       <>
-        <InRepository git={props.git}>To change what a service gets, edit its environment</InRepository>
+        {!isFromDockerfile(services) && (
+          <InRepository git={props.git}>To change what a service gets, edit its environment</InRepository>
+        )}
         <GitVariables git={props.git} services={services} />
       </>
     )}
@@ -215,13 +227,61 @@ function domainGroup(service, routes) {
   return { title: service.short, service: service.short, rows, first, defaults: { port } };
 }
 
+/** Without a Compose file, the domain and the port are settings of the git source. */
+function GitDomain({ source, row }) {
+  const { domain, port, env } = source.settings;
+  const [v, bind] = useFields({ domain, port: port || "" });
+  const settings = { domain: plainHost(v.domain), port: +v.port };
+  const isMoved = !!domain && settings.domain !== domain;
+  // Saving shows no plan, so the node's warning would come only after the deploy.
+  const stale = env.map(split).filter(([, value]) => isMoved && value.toLowerCase().includes(domain));
+  if (row !== source.stack)
+    return (
+      <p class="notice busy">
+        A preview is served under the preview domain of its <a href={`#/git/${source.name}`}>git source</a>.
+      </p>
+    );
+  return (
+    may("git.set") && (
+      <Card title="Domain and port of the git source">
+        <div class="pad">
+          <div class="pair">
+            <Field label="Domain" inputmode="url" placeholder="app.example.com" {...bind("domain")} />
+            <Field label="Container port" type="number" min="1" max="65535" placeholder="EXPOSE" {...bind("port")} />
+          </div>
+          <small>Without a port, Wherry uses the Dockerfile’s EXPOSE.</small>
+          <div class="tools">
+            <SaveSource
+              {...{ source, settings }}
+              subject={`the domain of ${source.name}`}
+              disabled={settings.domain === domain && settings.port === port}
+            >
+              Deploys the newest commit again {settings.domain ? `at ${settings.domain}` : "without a domain"}.
+              {isMoved && ` The app no longer answers at ${domain}.`}
+              {stale.length > 0 &&
+                ` ${domain} is still in ${stale.map(([name]) => name).join(", ")}: change that in the Variables tab.`}
+            </SaveSource>
+          </div>
+        </div>
+      </Card>
+    )
+  );
+}
+
 export const AppDomains = ({ routes, ...props }) => (
   <ChangeForm
     {...props}
     kind="domains"
     groupsOf={(services) => services.filter((s) => !isJob(s) && !s.migration).map((s) => domainGroup(s, routes))}
     adding={ADD_DOMAIN}
-    inGit={() => <InRepository git={props.git}>To change a domain, edit the service’s x-wherry.ingress</InRepository>}
+    clean={plainHost}
+    inGit={(services) =>
+      isFromDockerfile(services) ? (
+        <GitDomain key={`${props.git.source.settings.domain} ${props.git.source.settings.port}`} {...props.git} />
+      ) : (
+        <InRepository git={props.git}>To change a domain, edit the service’s x-wherry.ingress</InRepository>
+      )
+    }
   />
 );
 
@@ -246,8 +306,15 @@ export const AppSettings = (props) => (
     {...props}
     kind="settings"
     groupsOf={(services) => services.map(settingsGroup)}
-    inGit={() => (
-      <InRepository git={props.git}>To change an image or the replicas, edit image or deploy.replicas</InRepository>
-    )}
+    inGit={(services) =>
+      isFromDockerfile(services) ? (
+        <p class="notice busy">
+          This app is built from the Dockerfile in <a href={`#/git/${props.git.source.name}`}>git</a>. To change its
+          image, push a commit. For replicas or volumes, add a compose.yaml to the repository.
+        </p>
+      ) : (
+        <InRepository git={props.git}>To change an image or the replicas, edit image or deploy.replicas</InRepository>
+      )
+    }
   />
 );

@@ -92,7 +92,7 @@ function NewRow({ adding: { noun, Fields }, group, item, set }) {
   );
 }
 
-function Form({ stack, kind, groups: given, project, adding }) {
+function Form({ stack, kind, groups: given, project, adding, clean = (value) => value }) {
   const name = `${stack} ${kind}`;
   const [, redraw] = useState();
   const [showsPasswords, setShowsPasswords] = useState(false);
@@ -136,8 +136,7 @@ function Form({ stack, kind, groups: given, project, adding }) {
   const additions = groups.flatMap((g) => added.filter((a) => a.service === g.service).map((a) => adding.edit(a, g)));
   // Additions may copy what is then changed or removed.
   const pending = [
-    ...additions,
-    ...changed.filter((e) => e.value !== null),
+    ...[...additions, ...changed.filter((e) => e.value !== null)].map((e) => ({ ...e, value: clean(e.value) })),
     ...changed.filter((e) => e.value === null),
   ];
 
@@ -210,7 +209,8 @@ function Form({ stack, kind, groups: given, project, adding }) {
 /**
  * `groupsOf(services, project)` returns `[{title, service, rows}]`. Each service has its `settings` and its `short` name.
  * A row is `{field, label, value}`, and may have `isSecret`, `isRemovable`, `locked`, `note` and the `props` of its input.
- * `adding` is `{noun, Fields, edit}` if rows can be added. `inGit(services)` is shown for an app that git deploys.
+ * `adding` is `{noun, Fields, edit}` if rows can be added. `clean(value)` tidies what was typed.
+ * `inGit(services)` is shown for an app that git deploys.
  */
 export function ChangeForm({ stack, services: all, git, groupsOf, inGit, ...props }) {
   const services = all.filter((s) => !s.removed).sort((a, b) => a.name.localeCompare(b.name));

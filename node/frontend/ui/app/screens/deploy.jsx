@@ -128,7 +128,7 @@ function Form({ name, first }) {
       </span>
     </Check>
   );
-  const output = <Output {...{ text, failed, area, plan }} file={shown} />;
+  const output = <Output {...{ text, failed, area, plan }} file={shown} isOver={!!deployed} />;
   const offered = (key, label) => (key in draft || text.includes(`--${key.replace("_", "-")}`)) && option(key, label);
 
   return (

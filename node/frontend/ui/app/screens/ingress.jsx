@@ -135,7 +135,7 @@ const Routes = () => (
               "Certificate",
               (r) => (
                 <>
-                  {r.certificate}
+                  {r.has_cluster_ca ? "the cluster’s CA" : r.certificate}
                   <small>{r.certificate_state}</small>
                 </>
               ),

@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // What comes back for a Compose file: mistakes, the plan with its diff, the rollout.
-import { cluster } from "../cluster.js";
+import { Rollback } from "../actions.jsx";
+import { call } from "../api.js";
+import { cluster, may, useLoad } from "../cluster.js";
 import { DangerousChanges, itemsOf } from "../dangers.jsx";
 import { goToLine } from "../editor.jsx";
-import { count } from "../format.js";
+import { More } from "../form.jsx";
+import { count, serviceState, tone } from "../format.js";
 import { Changes, Name, State, Steps, Table } from "../widgets.jsx";
+import { DeployLog } from "./deploy_log.jsx";
+import { Why } from "./service.jsx";
 import { Ready } from "./service_table.jsx";
 
+const POLL_MS = 1000; // a dialog is not drawn again when the cluster changes
 const OF_TASKS = ["place", "replace", "move", "stop", "wait"];
 const CHANGES = ["create", "update", "scale", "remove", "convert", "resize"];
 const OF_SURVIVAL = ["survives", "at-risk", "unchecked", "advice"];
@@ -26,6 +32,8 @@ export function Plan({ items, accepted, setAccepted, children }) {
   const kept = items.filter((item) => item.action === "keep").map((item) => item.object);
   const steps = items.filter((item) => OF_TASKS.includes(item.action));
   const waiting = steps.filter((item) => item.action === "wait").length;
+  const survival = items.filter((item) => OF_SURVIVAL.includes(item.action)).map((item) => <p>{item.detail}</p>);
+  const isNews = items.some((item) => item.action === "create");
   return (
     <>
       <DangerousChanges items={items} value={accepted} set={setAccepted} />
@@ -42,29 +50,29 @@ export function Plan({ items, accepted, setAccepted, children }) {
           <Steps items={steps} />
         </details>
       )}
-      {items
-        .filter((item) => OF_SURVIVAL.includes(item.action))
-        .map((item) => (
-          <p>{item.detail}</p>
-        ))}
+      {isNews ? survival : survival.length > 0 && <More title="If a node fails">{survival}</More>}
     </>
   );
 }
 
-/** Leaves out the messages that `plan` shows. */
-export function Output({ text, failed, area, file, plan }) {
+/** Leaves out the messages that `plan` shows. Once the job `isOver`, its reports of progress are out of date. */
+export function Output({ text, failed, area, file, plan, isOver }) {
   const isInPlan = (line) =>
     plan && plan.items.some((item) => item.action === "dangerous" && line.endsWith(item.detail));
   const isMessage = (line) => /^(wherry|error|warning): /.test(line);
   // With --json, the command line repeats its error for programs (cli/common/print_error.c).
   const lines = text.split("\n").filter((line) => line && !line.startsWith('{"error": ') && !isInPlan(line));
   const rest = lines.filter((line) => !isMessage(line));
+  const progress = rest.length > 0 && <pre>{rest.slice(-40).join("\n")}</pre>;
   return (
     <>
-      {rest.length > 0 && <pre>{rest.slice(-40).join("\n")}</pre>}
+      {progress && isOver ? <More title="Output">{progress}</More> : progress}
       {lines.filter(isMessage).map((line) => (
         <p class={`notice ${failed && !line.startsWith("warning") ? "bad" : "warn"}`}>
           {line.replace(/^\w+: /, "")}{" "}
+          {line.includes("wherry image registry login") && may("registry.set") && (
+            <a href="#/registries">Log in to a registry</a>
+          )}
           {area && lineOf(line, file) > 0 && (
             <button onClick={() => goToLine(area.current, lineOf(line, file))}>Go to line {lineOf(line, file)}</button>
           )}
@@ -74,24 +82,56 @@ export function Output({ text, failed, area, file, plan }) {
   );
 }
 
-export const Rollout = ({ stack }) => (
-  <>
-    <p class="notice good">Deploy of {stack} accepted. The rollout continues if you close this page.</p>
-    <Table
-      rows={cluster.services.filter((s) => s.stack === stack)}
-      columns={[
-        [
-          "Service",
-          (s) => (
-            <>
-              <Name of={s.name} />
-              <small>{s.problem || s.message}</small>
-            </>
-          ),
-        ],
-        ["State", (s) => <State is={s.condition} />],
-        ["Tasks", (s) => <Ready services={[s]} />],
-      ]}
-    />
-  </>
-);
+/** Follows the deploy that was the newest at the first call. The node may have undone it by then. */
+async function follow(stack, known) {
+  const { deploys } = await call("stack.history", { name: stack });
+  const number = known?.number ?? deploys.findLast((d) => d.kind !== "automatic-rollback")?.number;
+  const [deploy, next] = [number, number + 1].map((n) => deploys.find((d) => d.number === n));
+  return { number, deploy, next };
+}
+
+function verdictOf({ outcome, undone } = {}) {
+  if (outcome === "done") return ["good", "is done."];
+  if (outcome === "failed") return ["bad", undone ? "has failed, and was rolled back." : "has failed."];
+  if (outcome === "replaced") return ["warn", "was replaced by a later one."];
+  return ["busy", "accepted. The rollout continues if you close this page."];
+}
+
+/** What becomes of the deploy of `stack` that the node has just accepted. */
+export function Rollout({ stack }) {
+  const { deploy, next } = useLoad((known) => follow(stack, known), stack, POLL_MS).data ?? {};
+  const services = cluster.services.filter((s) => s.stack === stack);
+  const [kind, verdict] = verdictOf(deploy);
+  const hasFailed = deploy?.outcome === "failed";
+  const hasTrouble = services.some((s) => ["bad", "warn"].includes(tone(serviceState(s))));
+  const isPaused = services.some((s) => s.state === "paused"); // then the node's finding has the button
+  return (
+    <>
+      <p class={`notice ${kind}`}>
+        Deploy of {stack} {verdict}
+      </p>
+      {hasFailed && !next && !isPaused && deploy.number > 1 && (
+        <div class="tools">
+          <Rollback name={stack} />
+        </div>
+      )}
+      {hasFailed && next ? <DeployLog {...{ stack, deploy, next }} /> : (hasFailed || hasTrouble) && <Why name={stack} />}
+      <Table
+        rows={services}
+        columns={[
+          [
+            "Service",
+            (s) => (
+              <>
+                <Name of={s.name} />
+                {!hasTrouble && <small>{s.problem || s.message}</small>}
+              </>
+            ),
+          ],
+          ["State", (s) => <State is={serviceState(s)} />],
+          ["Tasks", (s) => <Ready services={[s]} />],
+        ]}
+      />
+    </>
+  );
+}

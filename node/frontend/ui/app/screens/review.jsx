@@ -29,7 +29,8 @@ export function Review({ stack, edits = [], pull = false, after }) {
   const { text = "", error } = run ?? data ?? {};
   const failed = run ? run.failed : data && !plan;
   const hasDangers = plan && plan.items.some(isDangerous);
-  const output = <Output {...{ text, failed, plan }} />;
+  const output = <Output {...{ text, failed, plan }} isOver={run?.done} />;
+  const isAboutImages = edits.every(({ field }) => field.kind === "image"); // which the editor cannot find either
 
   async function deploy() {
     setRun({ busy: true });
@@ -79,7 +80,7 @@ export function Review({ stack, edits = [], pull = false, after }) {
             {draft.stored && ` Make the change in ${draft.stored.project} too, or its next deploy undoes it.`}
           </small>
         )}
-        {(error instanceof Refusal || (failed && !error && !run)) && (
+        {(error instanceof Refusal || (failed && !error && !run && !isAboutImages)) && (
           <p>
             <EditorLink stack={stack} /> to make this change in the files.
           </p>
