@@ -436,8 +436,10 @@ await test("the plan names the settings that keep a changed domain, and a pasted
   });
   await go("stacks/moved/domains");
   await field("Domain 1").fill("https://New.Test/");
+  await field("Container port of domain 1").fill("81");
+  await audit("domains-port");
   await showPlan("moved");
-  assert.ok((await diff()).includes("+ x-wherry.ingress: new.test:80"));
+  assert.ok((await diff()).includes("+ x-wherry.ingress: new.test:81"));
   const warning = "moved.web still has old.test in command, COOKIES, SITE_URL, but the stack no longer serves that name";
   await see(warning, "dialog");
   await audit("review-old-domain");
@@ -470,6 +472,14 @@ await test("an app from a Dockerfile changes its domain and port in the Domains 
     await see(text, ".screen > .tabs ~ *");
     assert.doesNotMatch(await page.locator(".screen").textContent(), /the Compose file/i);
   }
+
+  await lab("w 1 rollback -d --yes plain");
+  await tab("Variables");
+  await field("HOME_URL").fill("https://other.test");
+  await button("Save the variables of plain").click();
+  await see("This undoes the rollback", "dialog");
+  await audit("variables-git-rolled-back");
+  await confirm("Cancel");
 });
 
 await test("a viewer sees the values, but no file and no button", async () => {

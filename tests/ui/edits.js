@@ -12,6 +12,7 @@ const domain = (name, more) => ({ kind: "domain", service: "web", name, ...more 
 const A = variable("A"),
   IMAGE = { kind: "image", service: "web" },
   REPLICAS = { kind: "replicas", service: "web" },
+  PORT = { kind: "port", service: "web", name: "a.test" },
   NEW = domain("", { port: 80 }),
   LIKE = domain("", { like: "a.test" });
 const web = (keys, top = "") => `${top}services:\n  web:\n${keys.replace(/^(?=.)/gm, "    ")}\n`;
@@ -182,6 +183,12 @@ const ROWS = [
     null,
     "services:\n  web:\n    x-wherry:\n      ingress:\n«        - host: a.test\n          port: 80\n|»        - b.test:80\n",
   ],
+  ["the port of a domain", PORT, "80", web('x-wherry: {ingress: ["http://a.test:«3000|80»/x:1", b.test:3000]}')],
+  ["a port where there was none", PORT, "80", web("x-wherry:\n  ingress:\n  - a.test«|:80»/x\n  - {host: a.test«|, port: 80»}")],
+  ["a port in the long form", PORT, "80", web("x-wherry: {ingress: {hosts: [a.test], port: «3000|80»}}")],
+  ["a port beside a variable", PORT, "80", web('x-wherry: {ingress: "${HOST}:«3000|80»"}'), { ".env": "HOST=a.test" }],
+  ["a port in a variable", PORT, "80", web("x-wherry:\n  ingress: a.test:${PORT}"), { ".env": "PORT=«3000|80»" }],
+  ["a port that is no number", PORT, "8e1", web("x-wherry: {ingress: a.test}"), {}, /Invalid port/],
   ["a domain from labels", domain("a.test"), null, web("labels: {}"), {}, /not under x-wherry.ingress/],
   ["a service that is not in the files", variable("A", "db"), "1", web("image: i"), {}, /do not define db/],
   ["a file with a mistake", A, "1", "services: {web: [}", {}, /cannot read compose.yaml, line 1/],

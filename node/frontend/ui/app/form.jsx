@@ -23,7 +23,7 @@ export function Field({ label, hint, set, options, ...props }) {
       <label for={id}>{label}</label>
       <Tag
         {...{ id, autocomplete }}
-        aria-describedby={hint && `${id}-hint`}
+        aria-describedby={hint ? `${id}-hint` : undefined}
         autocapitalize="off"
         spellcheck={false}
         onInput={(e) => set(e.target.value)}

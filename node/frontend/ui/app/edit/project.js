@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds where a Compose project sets a value, and changes it there. Pure.
 //
-// A field is `{kind, service, name}`, where kind is "variable", "image", "replicas", "domain", or "input" for a
-// variable of the Compose files themselves. A value that several services share changes for all of them. This module
-// only chooses the place: the node reads the result, and its plan says what the change does.
+// A field is `{kind, service, name}`, where kind is "variable", "image", "replicas", "domain", "port" of the domain
+// `name`, or "input" for a variable of the Compose files themselves. A value that several services share changes for all
+// of them. This module only chooses the place: the node reads the result, and its plan says what the change does.
 import { envEntries, envRemove, envReplace, envSet } from "./env_file.js";
 import { escaped, expand, partsOf } from "./template.js";
 import { lineAt, refuse } from "./text.js";
@@ -14,6 +14,7 @@ const SERVICE_DEPTH = 2; // services.NAME
 const INGRESS = ["x-wherry", "ingress"];
 const PATHS = { image: [["image"]], replicas: [["deploy", "replicas"], ["scale"]] };
 const HOST = /^(?:https?:\/\/)?([^:/]*)/i;
+const PORT = /^((?:https?:\/\/)?[^:/]*):\d+(?=\/|$)/i;
 
 function besides(file, path) {
   const parts = [];
@@ -201,10 +202,34 @@ export class Project {
           const removed = own.length === 1 && own[0] === node ? item : node;
           const host = text.match(HOST)[1].toLowerCase();
           const withHost = (name) => text.replace(HOST, (all, old) => all.slice(0, -old.length) + name);
-          return { ...this.#yamlPlace(file, node, template, { removed }), host, withHost, file, ingress, entry };
+          return { ...this.#yamlPlace(file, node, template, { removed }), host, withHost, file, node, ingress, entry };
         });
       }),
     );
+  }
+
+  /** For each route of `host`, where its port is or belongs: `{id, where, set(port)}`. */
+  #ports(service, host) {
+    const places = this.#hosts(service).filter((place) => place.host === host);
+    if (!places.length) refuse(`${host} is not under x-wherry.ingress.`);
+    return places.map((place) => {
+      const { file, node, entry, template } = place;
+      const value = entry && file.pair(entry, "port")?.value;
+      const own = value ? this.#yamlPlace(file, value, file.textOf(value) ?? "") : place;
+      const set = (port) => {
+        if (value) this.#write(own, port);
+        else if (entry) this.files.set(file.name, file.put(entry, ["port"], port));
+        else if (PORT.test(template)) this.files.set(file.name, file.replace(node, template.replace(PORT, `$1:${port}`)));
+        else this.#write(place, this.#expand(template).replace(PORT, "$1").replace(HOST, `$&:${port}`));
+      };
+      return { id: `port ${own.id}`, where: own.where, set };
+    });
+  }
+
+  #setPort({ service, name }, port) {
+    if (!/^\d{1,5}$/.test(port)) refuse(`Invalid port “${port}”.`);
+    // Each change makes the places before it stale.
+    for (let i = 0, n = this.#ports(service, name).length; i < n; i++) this.#ports(service, name)[i].set(port);
   }
 
   #place({ kind, service, name }) {
@@ -212,6 +237,7 @@ export class Project {
       return { id: `$${name}`, where: this.variables ? "the app's variables" : ".env", template: "" };
     if (!this.#layers(service).length) refuse(`The stored files do not define ${service}.`);
     if (kind === "variable") return this.#variable(service, name);
+    if (kind === "port") return { ...this.#ports(service, name)[0], template: "" };
     if (kind === "domain")
       return this.#hosts(service).find((p) => p.host === name) ?? refuse(`${name} is not under x-wherry.ingress.`);
     if (kind === "image" && this.#values(service, ["build"]).length) refuse(`The image of ${service} is built.`);
@@ -322,6 +348,7 @@ export class Project {
   set(field, value) {
     const { kind, service, name } = field;
     if (kind === "input") return this.#setInput(name, value);
+    if (kind === "port") return this.#setPort(field, value);
     if (kind === "domain") return this.#layers(service).length ? this.#setDomain(field, value) : this.#place(field);
     let place = this.#place(field);
     if (value === null) {

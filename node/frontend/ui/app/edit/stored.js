@@ -39,7 +39,9 @@ export async function openProject(stack) {
 /** Applies `edits`, a list of `{field, value}`, to the newest files. Resolves to `{draft, touched}`, the files' names. */
 export async function draftWith(stack, edits) {
   const { source, given, project } = await openProject(stack);
-  for (const { field, value } of edits) project.set(field, value);
+  // A port is found by its domain, which another edit may change.
+  const isPort = ({ field }) => field.kind === "port";
+  for (const { field, value } of edits.toSorted((a, b) => isPort(b) - isPort(a))) project.set(field, value);
   const changedIn = (now, before) => [...(now ?? [])].filter(([name, text]) => new Map(before).get(name) !== text);
   const edited = changedIn(project.files, given.files),
     values = changedIn(project.variables, given.variables);

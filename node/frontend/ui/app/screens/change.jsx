@@ -5,7 +5,7 @@ import { Action, isJob } from "../actions.jsx";
 import { cluster, may } from "../cluster.js";
 import { Field, useFields } from "../form.jsx";
 import { plainHost } from "../format.js";
-import { Address, Card, Check, Outside, Words } from "../widgets.jsx";
+import { Address, Card, Check, Commit, Outside, Words } from "../widgets.jsx";
 import { ChangeForm, Value } from "./change_form.jsx";
 
 const AS_CLUSTER = ":cluster"; // as GIT_AS_CLUSTER
@@ -28,9 +28,17 @@ function SaveSource({ source, settings, children, ...props }) {
   const run_as = cluster.session.role === "admin" ? source.owner || AS_CLUSTER : "";
   const request = { name: source.name, settings: { ...source.settings, ...settings }, run_as };
   return (
-    <Action primary verb="git.set" label="Save" request={request} {...props}>
-      {children}
-      {!run_as && " From now on, the source deploys with the rights of your token, and stops when that expires."}
+    <Action primary form verb="git.set" label="Save" request={request} {...props}>
+      <p>
+        {children}
+        {!run_as && " From now on, the source deploys with the rights of your token, and stops when that expires."}
+      </p>
+      {source.stack.rolled_back && (
+        <p class="notice warn">
+          This undoes the rollback of {source.name}: commit <Commit id={source.stack.commit} /> runs again. If that
+          commit is broken, push a fix first.
+        </p>
+      )}
     </Action>
   );
 }
@@ -161,7 +169,9 @@ export const AppVariables = (props) => (
   <ChangeForm
     {...props}
     kind="variables"
-    groupsOf={variableGroups}
+    groupsOf={(services, project) =>
+      props.git.source && isFromDockerfile(services) ? [] : variableGroups(services, project)
+    }
     adding={ADD_VARIABLE}
     inGit={(services) => (
       <>
@@ -198,15 +208,15 @@ const ADD_DOMAIN = {
   }),
 };
 
-function domainGroup(service, routes) {
+function domainGroup(service, routes, project) {
   const own = routes.filter((route) => route.service === service.name);
   const first = own.find((route) => !route.redirect);
   const [listed] = [...valuesOf(service, "expose"), ...valuesOf(service, "ports")];
-  const rows = [...Map.groupBy(own, (route) => route.host)].map(([host, [route]], i) => ({
-    field: { kind: "domain", service: service.short, name: host },
+  const domainRow = (route, i) => ({
+    field: { kind: "domain", service: service.short, name: route.host },
     label: `Domain ${i + 1}`,
-    subject: host,
-    value: host,
+    subject: route.host,
+    value: route.host,
     isRemovable: true,
     props: { required: true, inputmode: "url" },
     note: (
@@ -222,7 +232,17 @@ function domainGroup(service, routes) {
         )}
       </>
     ),
-  }));
+  });
+  const portRow = (route, i) => ({
+    field: { kind: "port", service: service.short, name: route.host },
+    label: `Container port of domain ${i + 1}`,
+    value: `${route.port}`,
+    props: { type: "number", min: 1, max: 65535, required: true },
+  });
+  const rows = [...Map.groupBy(own, (route) => route.host).values()].flatMap((all, i) => {
+    const hasOnePort = all.every((route) => !route.redirect && route.port === all[0].port);
+    return [domainRow(all[0], i), ...(project && hasOnePort ? [portRow(all[0], i)] : [])];
+  });
   const port = first?.port ?? listed?.value.match(/(\d+)(\/tcp)?(,|$)/)?.[1];
   return { title: service.short, service: service.short, rows, first, defaults: { port } };
 }
@@ -272,7 +292,9 @@ export const AppDomains = ({ routes, ...props }) => (
   <ChangeForm
     {...props}
     kind="domains"
-    groupsOf={(services) => services.filter((s) => !isJob(s) && !s.migration).map((s) => domainGroup(s, routes))}
+    groupsOf={(services, project) =>
+      services.filter((s) => !isJob(s) && !s.migration).map((s) => domainGroup(s, routes, project))
+    }
     adding={ADD_DOMAIN}
     clean={plainHost}
     inGit={(services) =>
