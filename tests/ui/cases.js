@@ -435,7 +435,7 @@ await test("upkeep on a phone: remove a volume, pause a node, run a job, save a 
   await button("Remove spare").waitFor({ state: "detached" });
   await go("nodes/n3");
   for (const label of ["Pause", "Activate"]) {
-    await button(`${label} n3`).click();
+    await button(`${label} n3`).first().click(); // the note about a paused node has the button too
     await confirm(label);
   }
   await go("stacks/shop.report/runs");

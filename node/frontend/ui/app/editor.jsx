@@ -40,9 +40,16 @@ const savedLike = (model, text) =>
   (model.startsWith("\ufeff") ? "\ufeff" : "") + text.replaceAll("\n", lineEndOf(model));
 
 // When Chromium replaces a selection itself, it adds inline styles, which the policy refuses with an error.
-function typeOver({ inputType, data, isComposing }, view) {
-  if (inputType !== "insertText" || isComposing || view.state.readOnly || view.state.selection.main.empty) return false;
-  view.dispatch(view.state.replaceSelection(data ?? ""), { userEvent: "input.type", scrollIntoView: true });
+function typeOver(event, view) {
+  if (event.inputType !== "insertText" || event.isComposing || view.state.readOnly) return false;
+  // CodeMirror learns of a new selection only a moment later.
+  const [range] = event.getTargetRanges();
+  if (view.state.selection.main.empty && range && !range.collapsed) {
+    const anchor = view.posAtDOM(range.startContainer, range.startOffset);
+    view.dispatch({ selection: { anchor, head: view.posAtDOM(range.endContainer, range.endOffset) } });
+  }
+  if (view.state.selection.main.empty) return false;
+  view.dispatch(view.state.replaceSelection(event.data ?? ""), { userEvent: "input.type", scrollIntoView: true });
   return true;
 }
 
