@@ -13,11 +13,12 @@ enum {
 
 static int64_t choose_step_ms(int64_t since_ms, int64_t until_ms, int64_t steps, int64_t now_ms)
 {
-    static const int64_t seconds[] = {10,   30,   60,   120,   300,   600,  900,
+    /* Each is a multiple of the stored steps that it may be made of. */
+    static const int64_t seconds[] = {10,   30,   60,   120,   240,   600,  1200,
                                       1800, 3600, 7200, 10800, 21600, 43200};
     const int64_t hours_ago = now_ms / USAGE_HOUR_MS - since_ms / USAGE_HOUR_MS;
     const int64_t least_ms = hours_ago > USAGE_HOURS_KEPT ? USAGE_DAY_STEP_MS
-                             : hours_ago > 1              ? USAGE_MINUTE_MS
+                             : hours_ago > 1              ? USAGE_HOUR_STEP_MS
                                                           : USAGE_SAMPLE_MS;
     for (size_t i = 0; i < ARRAY_SIZE(seconds); i++)
         if (seconds[i] * 1000 >= least_ms && seconds[i] * 1000 * steps >= until_ms - since_ms)

@@ -43,7 +43,7 @@ struct usage_recorder {
     /* They have all that is known of their time, including what the archive has. Without steps
      * while it is not sampling. */
     struct usage_block hours[HOURS];
-    struct usage_block *unwritten; /* hours that have ended, in steps of a minute */
+    struct usage_block *unwritten; /* hours that have ended, as they will be stored */
     size_t unwritten_n;
     bool has_failed_write;
 };
@@ -83,17 +83,17 @@ static void keep_for_writing(struct usage_recorder *r, const struct usage_block 
 {
     if (hour->series_n == 0)
         return;
-    struct usage_block minutes =
-        usage_block_new(hour->start_ms, USAGE_MINUTE_MS, USAGE_HOUR_MS / USAGE_MINUTE_MS);
-    usage_block_add(&minutes, hour, &(struct usage_choice){0});
-    forget_unwritten_at(r, minutes.start_ms);
+    struct usage_block stored =
+        usage_block_new(hour->start_ms, USAGE_HOUR_STEP_MS, USAGE_HOUR_MS / USAGE_HOUR_STEP_MS);
+    usage_block_add(&stored, hour, &(struct usage_choice){0});
+    forget_unwritten_at(r, stored.start_ms);
     size_t series = 0;
     for (size_t i = r->unwritten_n; i-- > 0;) {
         series += r->unwritten[i].series_n;
         if (series > UNWRITTEN_SERIES_MAX || r->unwritten_n - i >= USAGE_HOURS_KEPT)
             forget_unwritten(r, i);
     }
-    LIST_ADD(r->unwritten) = minutes;
+    LIST_ADD(r->unwritten) = stored;
 }
 
 static void work_write(void *arg)

@@ -46,6 +46,7 @@ static const struct data_entry {
     {"swap", ENTRY_MOUNTABLE, NULL},
     {"trash", 0, NULL},
     {"upload", 0, NULL},
+    {"usage", 0, NULL},
     {"vm", 0, "kernel"}, /* 'wherry-vm setup' may come before the first start */
     {"vm.lock", 0, NULL},
     {"volumes", ENTRY_KEPT | ENTRY_MOUNTABLE, NULL},

@@ -38,9 +38,9 @@ STAGED_RUN(usage_is_recorded_unasked_and_outlasts_restarts_and_moves)
     deploy_on("n1");
     pass_time(100 * MINUTE_MS);
     restart_daemon(N2);
-    expect(count_steps(N1, "--since 188m --until 168m") >= 20);
-    expect(count_steps(N1, "--since 130m --until 110m") >= 20);
-    expect(count_steps(N2, "--since 110m --until 90m") >= 20);
+    expect(count_steps(N1, "--since 188m --until 168m") >= 10);
+    expect(count_steps(N1, "--since 130m --until 110m") >= 10);
+    expect(count_steps(N2, "--since 110m --until 90m") >= 10);
     expect(count_steps(N2, "--since 90m --until 70m --node n2") == 0);
     exits(err_exit_status(ERR_NOTFOUND), N1, "cluster usage --since 4h shop.test");
     expect(lines(succeeds(N1, "cluster usage --since 4h"), "^shop .* deploy [12] by ") == 2);
@@ -54,7 +54,7 @@ STAGED_RUN(usage_loses_at_most_the_hour_of_a_power_cut)
     machine_cut_power(N1);
     machine_start(N1);
     within(60, serving("web") == 1);
-    expect(count_steps(N1, "--since 85m --until 65m") >= 20);
+    expect(count_steps(N1, "--since 85m --until 65m") >= 10);
 }
 
 STAGED_RUN(usage_is_not_saved_while_its_setting_is_off)
@@ -64,7 +64,7 @@ STAGED_RUN(usage_is_not_saved_while_its_setting_is_off)
     deploy_on("n1");
     expect(lines(succeeds(N1, "cluster usage --since 1h"), "usage_history=on"));
     pass_time(70 * MINUTE_MS);
-    expect(count_steps(N1, "--since 65m --until 45m") >= 20);
+    expect(count_steps(N1, "--since 65m --until 45m") >= 10);
     restart_daemon(N1);
     expect(count_steps(N1, "--since 65m --until 45m") == 0);
 }

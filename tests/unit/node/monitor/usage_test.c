@@ -264,8 +264,8 @@ static void steps_are_no_shorter_than_what_is_kept(void **state)
     } cases[] = {
         {10 * MINUTE, 0, 10 * SECOND},
         {HOUR, 0, 30 * SECOND},
-        {9 * HOUR, 9 * HOUR - 5 * MINUTE, MINUTE},
-        {DAY, 0, 15 * MINUTE},
+        {9 * HOUR, 9 * HOUR - 5 * MINUTE, 2 * MINUTE},
+        {DAY, 0, 20 * MINUTE},
         {9 * DAY, 9 * DAY - HOUR, 30 * MINUTE},
         {90 * DAY, -DAY, 12 * HOUR},
         {90 * DAY, 80 * DAY, 0},
