@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The screens that make a new app. tests/e2e/web/new_app_long.sh runs it.
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import { audit, browser, button, confirm, context, DESKTOP, field, go, json, lab, logIn, page, PHONE, see, test } from "./browser.js";
 
 const { PREFIX } = process.env;
@@ -163,7 +164,7 @@ await test("a Dockerfile from git: its key, a failing build with its log, a miss
   await field("Variables").fill("GREETING=from git");
   await audit("new-git");
   await button("Deploy").click();
-  await see("refused the deploy key");
+  await see("Add this key to the repository");
   await audit("new-git-key");
   const key = await page.getByRole("group", { name: "Deploy key" }).locator("code").textContent();
   await lab(`echo '${key}' >>"$LAB_DATA/git/authorized_keys"`);
@@ -198,22 +199,23 @@ await test("'wherry git add' takes the Dockerfile's EXPOSE, and a deleted Compos
   await lab("for s in shop api both; do w 1 git rm $s; done");
 });
 
-// An image with a site and a VOLUME.
-await lab(`mkdir -p "$LAB_RUN/site" && cd "$LAB_RUN/site" && echo ${btoa(dockerfile("VOLUME /uploads"))} | base64 -d >Dockerfile &&
-  echo 'services: {site: {build: ., image: "${REGISTRY}/site:1"}}' >compose.yaml &&
-  w 1 image build --stack built && w 1 image push ${REGISTRY}/site:1`);
+// Images with a site. One has a VOLUME, so its task always stops first.
+for (const [tag, lines] of [["1", "VOLUME /uploads"], ["bare", ""]])
+  await lab(`mkdir -p "$LAB_RUN/site" && cd "$LAB_RUN/site" && echo ${btoa(dockerfile(lines))} | base64 -d >Dockerfile &&
+    echo 'services: {site: {build: ., image: "${REGISTRY}/site:${tag}"}}' >compose.yaml &&
+    w 1 image build --stack built && w 1 image push ${REGISTRY}/site:${tag}`);
 
-await test("an image keeps its variables as typed and its directories in volumes, and tells of its VOLUME", async () => {
+await test("an image keeps its quoted variables as typed and its directories in volumes, and tells of its VOLUME", async () => {
   const greeting = `a "$b" \\n #c`;
   await go("new");
   await link("From an image").click();
   await fill({ Name: "Bad Name", Image: `${REGISTRY}/site:1`, Domain: "site.test", Port: "8000", Variables: "GREETING" });
   await button("Deploy").click();
-  await see("expected NAME=value");
-  await fill({ Variables: `GREETING=${greeting}\r\nEMPTY=\n`, "Directories to keep": "/a/data\n/b/data" });
-  await button("Deploy").click();
-  await see("Bad Name", "[role=alert]");
+  assert.match(await field("Name").evaluate((input) => input.validationMessage), /format/);
   await fill({ Name: "site", Image: `${REGISTRY}/site:2` });
+  await button("Deploy").click();
+  await see("expected NAME=value");
+  await fill({ Variables: `GREETING='${greeting}'\r\nEMPTY=\n`, "Directories to keep": "/a/data\n/b/data" });
   await button("Deploy").click();
   await see("site:2", "[role=alert]");
   await audit("new-image");
@@ -222,6 +224,43 @@ await test("an image keeps its variables as typed and its directories in volumes
   await visit("site.test", shows(greeting));
   await see("anonymous volume at /uploads of site.web");
   assert.match(await lab("w 1 volume ls -q"), /site_data\n[^]*site_data-2/);
+});
+
+const plain = { Name: "plain", Image: `${REGISTRY}/site:1`, Domain: "plain.test", Port: "8000" };
+
+await test("a plain image takes variables that are pasted from an env file", async () => {
+  await go("new/image");
+  const pasted = `# pasted\nexport WHO='$you' # a comment\nGREETING="very secret, \${WHO}"\nPEM="a\nb"`;
+  await fill({ ...plain, Variables: `${pasted}\nPASSWORD=pa$word` });
+  await button("Deploy").click();
+  await see("PASSWORD uses $word", "[role=alert]");
+  await fill({ Variables: pasted });
+  await button("Deploy").click();
+  await visit("plain.test", shows("very secret, $you"));
+  assert.equal(await inside("plain.web", `sh -c 'echo "$PEM"'`), "a\nb");
+});
+
+await test("a plain image's private name comes with the CA to download", async () => {
+  await go("new/image");
+  await fill({ ...plain, Name: "safe", Domain: "https://Säfe.test/", Variables: "GREETING=safe" });
+  await button("Deploy").click();
+  await visit("xn--sfe-qla.test", shows("safe"));
+  const [file] = await Promise.all([page.waitForEvent("download"), button("Download the CA").click()]);
+  assert.equal((await readFile(await file.path(), "utf8")).trim(), await lab("w 1 ingress ca"));
+  await audit("new-ca");
+});
+
+await test("a plain image keeps its task when an update fails, and is rolled back", async () => {
+  await go("new/image");
+  await fill({ Name: "steady", Image: `${REGISTRY}/site:bare` });
+  await button("Deploy").click();
+  await see("1/1");
+  const task = () => inside("steady.web", "stat -c %y /www/index.html");
+  const before = await task();
+  const update = await lab(`cd "$LAB_RUN" && w 1 checkout steady >/dev/null && cd steady &&
+    sed -i 's/image: .*/&\\n    command: [sh, -c, exit 3]/' compose.yaml && { w 1 deploy --adopt 2>&1 || true; }`);
+  assert.match(update, /rolled back/);
+  assert.equal(await task(), before);
 });
 
 await test("a tenant installs a template and an image under its own names only", async () => {

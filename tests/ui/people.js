@@ -37,7 +37,7 @@ await test("an invitation needs an address, which the admin publishes", async ()
   await submit("Publish");
   await see("in use by stack shop", "dialog");
   await audit("publish");
-  await field("Host name").fill(HOST);
+  await field("Host name").fill(`https://${HOST.toUpperCase()}/`);
   await page.keyboard.press("Enter");
   await see("is published at", "dialog");
   await confirm("Close");
@@ -56,7 +56,7 @@ for (const [name, viewport] of [
     await button("Invite").click();
     await field("Name").fill(name);
     await field("Apps").fill("blog");
-    await field("Domains (optional)").fill(`${name}.test`);
+    await field("Domains (optional)").fill(`https://${name}.test/`);
     await check("invite");
     await submit("Invite");
     const first = await copied();

@@ -7,7 +7,7 @@ import { bytes } from "./format.js";
 export const DOWNLOAD_MAX = 256 << 20;
 const KEEP_MS = 60000; // for the browser to begin saving
 
-function save(name, pieces) {
+export function save(name, pieces) {
   // With this type, no browser shows the file as a page of our origin, whatever it contains.
   const href = URL.createObjectURL(new Blob(pieces, { type: "application/octet-stream" }));
   Object.assign(document.createElement("a"), { href, download: name }).click();

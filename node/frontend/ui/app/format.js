@@ -23,11 +23,15 @@ export function span(ms) {
 }
 
 /** The host name in `text`, which people paste from the address bar. */
-export const plainHost = (text = "") =>
-  text
+export function plainHost(text = "") {
+  const host = text
     .trim()
     .toLowerCase()
     .replace(/^https?:\/\/|\/$/g, "");
+  // The address bar shows "müller.test" for a name that DNS knows in its xn-- form.
+  const isInternational = /[^ -~]/.test(host) && !/[\s/\\:@?#]/.test(host) && URL.canParse?.(`https://${host}`);
+  return isInternational ? new URL(`https://${host}`).hostname : host;
+}
 
 /** True when each word of `filter` is in one of `texts`. */
 export function matches(filter, ...texts) {

@@ -19,7 +19,7 @@ export const BackupTargets = ({ backups }) =>
         rows={backups}
         id={(row) => row.target}
         columns={[
-          ["Target", (row) => <b>{row.target}</b>],
+          ["Target", (row) => <b class="target-name">{row.target}</b>],
           ["State", (row) => <State is={stateOf(row)} />, "tight"],
           ["Last good backup", (row) => <Age ms={row.oldest_ms} />],
           ["Last drill", (row) => <Age ms={row.drill_ms} />],

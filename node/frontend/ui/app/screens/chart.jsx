@@ -78,7 +78,7 @@ function plotOptions(now) {
       { ...axis, size: 72, incrs: isBinary ? BINARY : WHOLE, values: (_, ticks) => ticks.map(format) },
     ],
     series: [
-      { value: legend(moment) },
+      { value: (_plot, time, _series, index) => (index === null || time == null ? "newest values" : moment(time)) },
       ...lines.map(({ name }) => {
         const i = names.indexOf(name);
         const stroke = css(`--c${[4, 3, 2, 5, 6, 1][i % 6]}`);

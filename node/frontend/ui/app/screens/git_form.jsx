@@ -16,7 +16,7 @@ const LISTS = ["files", "profiles", "preview_files"];
 const NUMBERS = { interval_ms: 1000, max_bytes: 1 << 20, preview_limit: 1, preview_ttl_ms: DAY_MS, port: 1 };
 
 const isHttps = (url) => url.startsWith("https:");
-const isSsh = (url) => !!url && !/^https?:/.test(url);
+const isSsh = (url) => !!url && !/^(?!ssh:)[a-z]+:\/\//i.test(url);
 
 function valuesOf(settings) {
   const values = { ...settings, follow: settings.tag ? "tag" : "branch" };
@@ -85,8 +85,10 @@ const Credentials = ({ url, old, bind }) =>
     />
   ) : isSsh(url) && old?.has_key ? (
     <Check {...bind("new_key")}>Replace the deploy key</Check>
+  ) : isSsh(url) ? (
+    <small>Wherry uses a deploy key, and shows it next.</small>
   ) : (
-    isSsh(url) && <small>Wherry uses a deploy key, and shows it next.</small>
+    url && <small>Use the repository's https or ssh URL.</small>
   );
 
 const Previews = ({ v, bind }) => (

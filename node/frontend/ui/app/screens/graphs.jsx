@@ -11,6 +11,7 @@ import { Logs } from "./logs.jsx";
 
 const MINUTE = 60000;
 const PERIODS = [
+  [15, "Last 15 minutes"],
   [60, "Last hour"],
   [360, "Last 6 hours"],
   [1440, "Last 24 hours"],

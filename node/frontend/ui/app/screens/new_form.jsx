@@ -3,6 +3,8 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { call } from "../api.js";
 import { cluster } from "../cluster.js";
+import { envEntries } from "../edit/env_file.js";
+import { expand, partsOf } from "../edit/template.js";
 import { Field } from "../form.jsx";
 import { Card, Head, Problem, Words } from "../widgets.jsx";
 
@@ -54,12 +56,22 @@ export async function deployNew(stack, { text, files, risks = [], warnings = [] 
   return all.length > 0 ? { risks: all, accept } : accept();
 }
 
-/** The lines "NAME=value" of a text area. Values are taken as they are. */
+/** The values by name that `text` has as an env file. It throws where a part of a value would get lost. */
 export function variablesIn(text = "") {
-  const lines = text.split(/\r?\n/).filter((line) => line.trim() && !line.trimStart().startsWith("#"));
-  const bad = lines.find((line) => !/^\s*[A-Za-z_]\w*=/.test(line));
-  if (bad) throw new Error(`Invalid variable “${bad.split("=")[0].slice(0, 40)}”: expected NAME=value`);
-  return lines.map((line) => line.trimStart());
+  const values = new Map();
+  const invalid = (name, why) => new Error(`Invalid variable “${name.slice(0, 40)}”: ${why}`);
+  let rest = text;
+  for (const { name, template, at, start, end } of envEntries(text)) {
+    if (template === null || !/^[A-Za-z_]\w*$/.test(name)) throw invalid(name, "expected NAME=value");
+    if (/^(["'])(?![^]*\1$)/.test(text.slice(start, end))) throw invalid(name, "its quote is not closed");
+    const unset = partsOf(template).find((part) => part.name && !/[-+]/.test(part.operator) && !values.has(part.name));
+    if (unset) throw new Error(`${name} uses $${unset.name}, which is not set. To keep a $, put the value in single quotes.`);
+    values.set(name, expand(template, (other) => values.get(other)));
+    rest = rest.slice(0, at) + " ".repeat(end - at) + rest.slice(end);
+  }
+  const stray = rest.match(/^\s*([^#\s].*)/m);
+  if (stray) throw invalid(stray[1], "expected NAME=value");
+  return values;
 }
 
 /** A token that is limited to stacks can use only their names. */
@@ -71,8 +83,9 @@ export const firstName = (wish = "") => {
 
 export function NameField(props) {
   const { stacks } = cluster.session;
-  const hint = stacks.length ? `You can use ${stacks.join(", ")}.` : "Lower-case letters, digits, “-” and “_”.";
-  return <Field label="Name" required hint={hint} {...props} />;
+  const rule = "Lower-case letters, digits, “-” and “_”.";
+  const hint = stacks.length ? `You can use ${stacks.join(", ")}.` : rule;
+  return <Field label="Name" required pattern="\s*[a-z0-9][a-z0-9_\-]{0,62}\s*" title={rule} hint={hint} {...props} />;
 }
 
 export const DomainField = ({ without, ...props }) => (
@@ -86,7 +99,15 @@ export const DomainField = ({ without, ...props }) => (
 );
 
 export const PortField = (props) => <Field label="Port" type="number" min="1" max="65535" {...props} />;
-export const VariablesField = (props) => <Field label="Variables" rows="3" placeholder="NAME=value" {...props} />;
+export const VariablesField = ({ hint = "", ...props }) => (
+  <Field
+    label="Variables"
+    rows="3"
+    placeholder="NAME=value"
+    hint={`One on each line, as in a .env file. ${hint}`}
+    {...props}
+  />
+);
 
 export const ABOVE = (
   <>

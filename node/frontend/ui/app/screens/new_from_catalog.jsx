@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A new app from a template. The node reads the catalog, as `wherry template` does.
 import { useState } from "preact/hooks";
-import { useLoad } from "../cluster.js";
+import { cluster, useLoad } from "../cluster.js";
 import { Field, More, useFields } from "../form.jsx";
 import { matches, plainHost } from "../format.js";
 import { Empty, Filter, Head, Outside, Problem } from "../widgets.jsx";
@@ -65,9 +65,10 @@ function Install({ template, about }) {
   const stack = v.name.trim();
 
   async function create(report) {
-    const given = required.map((name) => `${name}=${v[`$${name}`] ?? ""}`);
+    const given = required.map((name) => [name, v[`$${name}`] ?? ""]);
     const domains = [plainHost(v.domain)].filter(Boolean);
-    const request = { name: template, stack, domains, variables: [...variablesIn(v.variables), ...given] };
+    const variables = [...variablesIn(v.variables), ...given].map((pair) => pair.join("="));
+    const request = { name: template, stack, domains, variables };
     report("Reading the template…");
     const { report: found, text, files } = JSON.parse((await runJob("template.start", request)).project);
     if (found.required.length > 0) {
@@ -78,6 +79,9 @@ function Install({ template, about }) {
     return deployNew(stack, { text, files, risks: found.risks, warnings: [...found.warnings, ...ports] }, report);
   }
 
+  const without = cluster.session.stacks.length
+    ? "If you were given domains, enter a name in one of them."
+    : "Without one, the site gets a private name that ends in .lan.";
   const above = (
     <>
       {ABOVE}
@@ -92,7 +96,7 @@ function Install({ template, about }) {
         </p>
       )}
       <NameField {...bind("name")} />
-      <DomainField without="Without one, the site gets a private name that ends in .lan." {...bind("domain")} />
+      <DomainField without={without} {...bind("domain")} />
       {required.map((name) => (
         <Field key={name} label={name} required {...bind(`$${name}`)} />
       ))}

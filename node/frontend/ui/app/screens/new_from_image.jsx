@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A new app from an image: the form becomes an ordinary Compose file and its .env.
 import { toHex } from "../api.js";
+import { envValue } from "../edit/env_file.js";
 import { Field, useFields } from "../form.jsx";
 import { plainHost } from "../format.js";
 import { loadLibrary } from "../lazy.jsx";
@@ -29,17 +30,19 @@ function volumesIn(text = "") {
 
 async function projectOf(v) {
   const { stringify } = await loadLibrary("yaml");
-  const variables = variablesIn(v.variables).map((line) => line.match(/^(\w+)=(.*)$/s).slice(1));
+  const variables = [...variablesIn(v.variables)];
   const volumes = volumesIn(v.directories);
   const host = plainHost(v.domain);
   const web = {
     image: v.image.trim(),
     ...(variables.length && { environment: Object.fromEntries(variables.map(([name]) => [name, `\${${name}}`])) }),
     ...(volumes.length && { volumes: volumes.map((volume) => volume.join(":")) }),
+    // Two tasks must not write to one volume.
+    deploy: { update_config: { failure_action: "rollback", ...(!volumes.length && { order: "start-first" }) } },
     ...(host && { "x-wherry": { ingress: { host, port: +v.port } } }),
   };
   const declared = volumes.length && { volumes: Object.fromEntries(volumes.map(([name]) => [name, {}])) };
-  const env = variables.map(([name, value]) => `${name}="${value.replace(/[\\"$]/g, "\\$&")}"\n`).join("");
+  const env = variables.map(([name, value]) => `${name}=${envValue(value, '"')}\n`).join("");
   return {
     text: stringify({ services: { web }, ...declared }),
     files: env ? [{ name: ".env", data: toHex(new TextEncoder().encode(env)) }] : [],
@@ -55,7 +58,7 @@ export function FromImage() {
       <Field label="Image" required placeholder="nginx:1.28" {...bind("image")} />
       <DomainField without="Without one, the app has no site." {...bind("domain")} />
       <PortField required={!!v.domain} hint="The port on which the container serves HTTP." {...bind("port")} />
-      <VariablesField hint="One on each line, without quotes." {...bind("variables")} />
+      <VariablesField {...bind("variables")} />
       <Field
         label="Directories to keep"
         rows="2"

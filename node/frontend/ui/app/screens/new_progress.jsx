@@ -10,6 +10,7 @@ import { DeployKey, GitForm } from "./git_form.jsx";
 import { ABOVE, firstWarnings, Notices } from "./new_form.jsx";
 import { Why } from "./service.jsx";
 import { ServiceTable } from "./service_table.jsx";
+import { SiteCa } from "./site_ca.jsx";
 
 const POLL_MS = 1000; // a build's output is not in the cluster's state
 
@@ -37,12 +38,23 @@ function BuildLog({ text }) {
 function GitDeploy({ source }) {
   const { name, stack, state, public_key } = source;
   const error = !source.polling && !["pending", "deploying"].includes(state) && source.error;
+  // The first poll comes before anybody could have added the key.
+  const needsKey = error && public_key && !stack.commit && error.includes("refused the deploy key");
   const log = stack.output || stack.log;
   return (
-    <Card title="Deploy from git" beside={<State is={source.polling ? "polling" : state} />}>
+    <Card title="Deploy from git" beside={<State is={source.polling ? "polling" : needsKey ? "waiting" : state} />}>
       <div class="pad">
         {public_key && !stack.commit && <DeployKey text={public_key} />}
-        <Problem error={error && { message: error }} />
+        {needsKey ? (
+          <>
+            <p class="notice busy">Add this key to the repository, and then select Try again.</p>
+            <small>
+              Last attempt: <Words text={error} />
+            </small>
+          </>
+        ) : (
+          <Problem error={error && { message: error }} />
+        )}
         {!error && stack.progress && !stack.output && <p>The deploy {stack.progress}.</p>}
         {log && <BuildLog text={log} />}
         <Notices of={stack.warnings} />
@@ -64,10 +76,12 @@ function PrivateName({ host }) {
     .filter((n) => n.role !== "witness" && n.status === "up")
     .map((n) => n.address.replace(/:\d+$/, "").replace(/[[\]]/g, ""));
   return (
-    <small>
-      Point {host} at a node, such as {addresses[0]}, in your DNS or hosts file. Browsers warn of
-      its certificate until they trust the CA that <code>wherry ingress ca</code> prints.
-    </small>
+    <>
+      <small>
+        Point {host} at a node, such as {addresses[0]}, in your DNS or hosts file.
+      </small>
+      <SiteCa />
+    </>
   );
 }
 

@@ -3,9 +3,10 @@
 import { Action, Dialog } from "../actions.jsx";
 import { useCall } from "../cluster.js";
 import { Copyable, Field, More, useFields } from "../form.jsx";
-import { count, moment } from "../format.js";
+import { count, moment, plainHost } from "../format.js";
 import { Address, Ago, Card, Check, Head, Loaded, Outside, Table, Words } from "../widgets.jsx";
 import { DaysField, isComplete, Rights, RightsFields, rightsOf, rightsRequest, ttlOf } from "./rights.jsx";
+import { SiteCa } from "./site_ca.jsx";
 import { Tokens } from "./tokens.jsx";
 
 const PROVIDERS = ["oauth2-proxy", "authelia", "authentik"];
@@ -22,7 +23,7 @@ const warningsOf = ({ warnings }) =>
 function PublishForm(props) {
   const [v, bind] = useFields({ provider: PROVIDERS[0] });
   const service = v.service?.trim();
-  const host = v.host?.trim();
+  const host = plainHost(v.host);
   const signOn = service ? { forward_auth: service, provider: v.provider } : { no_forward_auth: !!v.noSignOn };
   return (
     <Dialog
@@ -35,11 +36,7 @@ function PublishForm(props) {
           <p>
             The web UI is published at <Outside url={reply.url}>{reply.url}</Outside>
           </p>
-          {reply.cluster_ca && (
-            <p>
-              <Words text="Browsers trust its certificate once they have the CA from 'wherry ingress ca'." />
-            </p>
-          )}
+          {reply.cluster_ca && <SiteCa />}
           {warningsOf(reply)}
         </>
       )}

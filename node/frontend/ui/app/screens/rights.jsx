@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The role, apps and domains of a user or a token: as form fields, and in words.
 import { Field, listOf } from "../form.jsx";
-import { span } from "../format.js";
+import { plainHost, span } from "../format.js";
 
 const ROLES = {
   deployer: "Deploys and changes apps, and opens shells in them.",
@@ -25,7 +25,7 @@ const hasDomains = (v) => hasStacks(v) && v.role === "deployer";
 export const rightsRequest = (v) => ({
   role: v.role,
   stacks: hasStacks(v) ? listOf(v.stacks) : [],
-  domains: hasDomains(v) ? listOf(v.domains?.toLowerCase()) : [],
+  domains: hasDomains(v) ? listOf(v.domains).map((domain) => plainHost(domain)) : [],
 });
 export const isComplete = (v) => !hasStacks(v) || listOf(v.stacks).length > 0;
 
@@ -43,7 +43,15 @@ export const RightsFields = ({ v, bind }) => (
       />
     )}
     {hasStacks(v) && (
-      <Field label="Apps" required hint="Separate names with commas. They need not exist yet." {...bind("stacks")} />
+      <Field
+        label="Apps"
+        required
+        pattern="[^A-Z]*"
+        title="Names have lower-case letters, digits, “-” and “_”."
+        placeholder="blog, shop"
+        hint="Separate names with commas. They need not exist yet."
+        {...bind("stacks")}
+      />
     )}
     {hasDomains(v) && (
       <Field

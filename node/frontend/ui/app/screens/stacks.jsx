@@ -28,7 +28,7 @@ export const NewAppLink = () =>
 export const FirstStack = () => (
   <Card>
     <Empty>
-      No stacks yet. {may("compose.start") && <a href="#/new">Create your first app.</a>}
+      No apps yet. {may("compose.start") && <a href="#/new">Create your first app.</a>}
     </Empty>
   </Card>
 );
@@ -92,7 +92,7 @@ export function Stacks({ name, tab, health }) {
   return (
     <>
       <Head title={name} above={<a href="#/stacks">Apps</a>} />
-      <Empty>No such stack or service.</Empty>
+      <Empty>No such app or service.</Empty>
     </>
   );
 }
