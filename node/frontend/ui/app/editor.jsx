@@ -43,10 +43,10 @@ const savedLike = (model, text) =>
 function typeOver(event, view) {
   if (event.inputType !== "insertText" || event.isComposing || view.state.readOnly) return false;
   // CodeMirror learns of a new selection only a moment later.
-  const [range] = event.getTargetRanges();
-  if (view.state.selection.main.empty && range && !range.collapsed) {
-    const anchor = view.posAtDOM(range.startContainer, range.startOffset);
-    view.dispatch({ selection: { anchor, head: view.posAtDOM(range.endContainer, range.endOffset) } });
+  const shown = view.root.getSelection?.();
+  if (view.state.selection.main.empty && shown?.rangeCount && shown.toString()) {
+    const anchor = view.posAtDOM(shown.anchorNode, shown.anchorOffset);
+    view.dispatch({ selection: { anchor, head: view.posAtDOM(shown.focusNode, shown.focusOffset) } });
   }
   if (view.state.selection.main.empty) return false;
   view.dispatch(view.state.replaceSelection(event.data ?? ""), { userEvent: "input.type", scrollIntoView: true });
