@@ -56,7 +56,7 @@ encrypt_for "$key"
 test_case "a viewer decrypts nothing" says "requires the deployer role" as "$viewer" plan -f "$file"
 test_case "a limited token cannot use the cluster's key" says "secret key --stack shop" as "$limited" deploy -f "$file"
 encrypt_for "$(as "$limited" secret key --stack shop)"
-test_case "nor the key of another stack" says "only decrypt files for its own stacks" as "$stranger" deploy -f "$file" blog
+test_case "nor the key of another stack" says "only decrypt files for your own stacks" as "$stranger" deploy -f "$file" blog
 test_case "nor replace its own" says "requires the admin role" as "$limited" secret key --stack shop --rotate
 test_case "it deploys with its stack's key, and the health check sees the variables" as "$limited" deploy -f "$file"
 [ $failed = 0 ] || exit
