@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How old the off-site backups are: of each target, and of one volume.
+import { cluster } from "../cluster.js";
 import { bytes } from "../format.js";
 import { Ago, Card, State, Table } from "../widgets.jsx";
 
@@ -11,12 +12,15 @@ export function stateOf({ failed, overdue, missing, items }) {
   return missing || !items ? "pending" : "ok";
 }
 
+/** A token that is limited to stacks sees only their backups, so a target without any would look unused. */
+const isRelevant = ({ items }) => items > 0 || !cluster.session.stacks.length;
+
 /** `backups` are the summaries in the reply of cluster.health. */
 export const BackupTargets = ({ backups }) =>
-  backups?.length > 0 && (
+  backups?.some(isRelevant) && (
     <Card title="Off-site backups" beside={<a href="#/backups">Details</a>}>
       <Table
-        rows={backups}
+        rows={backups.filter(isRelevant)}
         id={(row) => row.target}
         columns={[
           ["Target", (row) => <b class="target-name">{row.target}</b>],
