@@ -87,7 +87,11 @@ async function follow(stack, known) {
   const { deploys } = await call("stack.history", { name: stack });
   const number = known?.number ?? deploys.findLast((d) => d.kind !== "automatic-rollback")?.number;
   const [deploy, next] = [number, number + 1].map((n) => deploys.find((d) => d.number === n));
-  return { number, deploy, next };
+  const canUndo = deploy?.outcome === "failed" && !next && number > 1;
+  // The finding about a paused rollout has a button already.
+  const { items } = canUndo ? await call("service.why", { name: stack }) : { items: [] };
+  const needsButton = canUndo && !items.some((item) => item.actions?.some(({ kind }) => kind === "rollback"));
+  return { number, deploy, next, needsButton };
 }
 
 function verdictOf({ outcome, undone } = {}) {
@@ -99,18 +103,17 @@ function verdictOf({ outcome, undone } = {}) {
 
 /** What becomes of the deploy of `stack` that the node has just accepted. */
 export function Rollout({ stack }) {
-  const { deploy, next } = useLoad((known) => follow(stack, known), stack, POLL_MS).data ?? {};
+  const { deploy, next, needsButton } = useLoad((known) => follow(stack, known), stack, POLL_MS).data ?? {};
   const services = cluster.services.filter((s) => s.stack === stack);
   const [kind, verdict] = verdictOf(deploy);
   const hasFailed = deploy?.outcome === "failed";
   const hasTrouble = services.some((s) => ["bad", "warn"].includes(tone(serviceState(s))));
-  const isPaused = services.some((s) => s.state === "paused"); // then the node's finding has the button
   return (
     <>
       <p class={`notice ${kind}`}>
         Deploy of {stack} {verdict}
       </p>
-      {hasFailed && !next && !isPaused && deploy.number > 1 && (
+      {needsButton && (
         <div class="tools">
           <Rollback name={stack} />
         </div>
