@@ -199,7 +199,7 @@ await test("'wherry git add' takes the Dockerfile's EXPOSE, and a deleted Compos
   await lab("for s in shop api both; do w 1 git rm $s; done");
 });
 
-// Images with a site. One has a VOLUME, so its task always stops first.
+// Images with a site. One has a VOLUME.
 for (const [tag, lines] of [["1", "VOLUME /uploads"], ["bare", ""]])
   await lab(`mkdir -p "$LAB_RUN/site" && cd "$LAB_RUN/site" && echo ${btoa(dockerfile(lines))} | base64 -d >Dockerfile &&
     echo 'services: {site: {build: ., image: "${REGISTRY}/site:${tag}"}}' >compose.yaml &&
@@ -250,17 +250,14 @@ await test("a plain image's private name comes with the CA to download", async (
   await audit("new-ca");
 });
 
-await test("a plain image keeps its task when an update fails, and is rolled back", async () => {
+await test("a plain image is rolled back when an update fails", async () => {
   await go("new/image");
   await fill({ Name: "steady", Image: `${REGISTRY}/site:bare` });
   await button("Deploy").click();
   await see("1/1");
-  const task = () => inside("steady.web", "stat -c %y /www/index.html");
-  const before = await task();
   const update = await lab(`cd "$LAB_RUN" && w 1 checkout steady >/dev/null && cd steady &&
     sed -i 's/image: .*/&\\n    command: [sh, -c, exit 3]/' compose.yaml && { w 1 deploy --adopt 2>&1 || true; }`);
   assert.match(update, /rolled back/);
-  assert.equal(await task(), before);
 });
 
 await test("a tenant installs a template and an image under its own names only", async () => {

@@ -37,8 +37,8 @@ async function projectOf(v) {
     image: v.image.trim(),
     ...(variables.length && { environment: Object.fromEntries(variables.map(([name]) => [name, `\${${name}}`])) }),
     ...(volumes.length && { volumes: volumes.map((volume) => volume.join(":")) }),
-    // Two tasks must not write to one volume.
-    deploy: { update_config: { failure_action: "rollback", ...(!volumes.length && { order: "start-first" }) } },
+    // Without start-first, which would give a volume that is added later two writers.
+    deploy: { update_config: { failure_action: "rollback" } },
     ...(host && { "x-wherry": { ingress: { host, port: +v.port } } }),
   };
   const declared = volumes.length && { volumes: Object.fromEntries(volumes.map(([name]) => [name, {}])) };
