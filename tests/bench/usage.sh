@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # What the usage history costs a node with 100 services, each with a site that gets requests, beside the same node with
-# the history off. The daemon's wall clock is set so that an hour ends, and in a second run a day. Writes are those of
+# the history off. The daemon's wall clock is set so that a day ends, and in a second run an hour. Writes are those of
 # the block device below its ext4. Prints a table; nothing is judged.
 # shellcheck source=tests/fault/lib.sh
 . "$(dirname "$0")/../fault/lib.sh"
@@ -23,6 +23,13 @@ cpu_ms() { awk -v hz="$(getconf CLK_TCK)" '{printf "%d", ($14 + $15) * 1000 / hz
 visit_all() { for i in $(seq "$services"); do in_host 1 curl -s -o /dev/null -H "Host: site$i.test" "$PREFIX.1"; done; }
 sleep_until() { while ((SECONDS < $1)); do sleep 1; done; }
 
+# fill_archive DAYS: as after a month, when each new file pushes an old one out. Only the names of the copies matter.
+fill_archive() {
+    local dir=$LAB_DATA/1/usage today=$(($(date +%s) / 86400 + $1))
+    for i in $(seq 2 49); do cp "$dir/hour-$((today * 24 - 1))" "$dir/hour-$((today * 24 - i))" || exit 1; done
+    for i in $(seq 2 30); do cp "$dir/day-$((today - 1))" "$dir/day-$((today - i))" || exit 1; done
+}
+
 # row SETTING DAYS HOUR: the daemon starts 100 s before that hour (UTC), so many days from now.
 row() {
     local offset began before cpu
@@ -37,6 +44,7 @@ row() {
 echo "| history | two minutes around | anonymous memory in KiB | KiB written | ms of CPU a minute |"
 echo "| --- | --- | --: | --: | --: |"
 row off 1 12
-row on 1 14
 row on 2 0
+fill_archive 2
+row on 2 14
 disks_finish
