@@ -14,7 +14,7 @@
  *
  * Only what is in a network that the asker is in is answered. A name without a stack means the
  * asker's own; what its stack does not have, it finds in other stacks that share a network with it.
- * Who is no task (the machine itself) is in all networks, of no stack. The names of other tenants
+ * A query from the host itself sees all networks and has no stack. The names of other tenants
  * come after everything else (tenant_names.h).
  *
  * An index of the store, made anew at the first question after a change. Loop thread.

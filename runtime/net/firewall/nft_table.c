@@ -174,7 +174,7 @@ static int commit(struct netlink *nl, const char *table, const struct buf *chang
     cleanup_buf struct buf all = BUF_INIT;
     nft_message_bracket(&all, true, 1);
     buf_append(&all, changes->data, changes->len);
-    /* Fails when the table is not there, which must not be made anew. */
+    /* The batch must fail if the table is missing, and must not create it. */
     put_table(&all, NFT_MSG_NEWTABLE, NLM_F_ACK, ACK_SEQ, table);
     nft_message_bracket(&all, false, seq);
     sent->bytes += all.len;
