@@ -95,8 +95,9 @@ struct numbers {
 };
 
 /* The caller frees the items. Temporary files that a power cut has left are deleted. */
-static struct numbers list_files(const char *dir, const struct tier *tier)
+static struct numbers list_files(const char *data_dir, const struct tier *tier)
 {
+    cleanup_free char *dir = str_printf("%s/usage", data_dir);
     struct numbers found = {0};
     DIR *d = opendir(dir);
     for (struct dirent *e; d && (e = readdir(d));) {
@@ -124,32 +125,55 @@ static int write_day(const char *data_dir, int64_t day, struct err *err)
     return write_file(data_dir, &day_files, &block, err);
 }
 
-static int write_missing_days(const char *data_dir, const struct numbers *hours, int64_t today,
-                              struct err *err)
+/* Those that are farthest from now go, so that files of a clock that ran ahead do not stay. */
+static void drop_surplus(const char *data_dir, const struct tier *tier, size_t kept, int64_t now_ms)
 {
-    for (size_t i = 0; i < hours->items_n; i++) {
-        const int64_t day = hours->items[i] * USAGE_HOUR_MS / USAGE_DAY_MS;
-        cleanup_free char *path = path_of(data_dir, &day_files, day);
-        if (day < today && !file_exists(path) && write_day(data_dir, day, err) < 0)
-            return err->code;
+    struct numbers files = list_files(data_dir, tier);
+    const int64_t now = now_ms / tier->span_ms;
+    while (files.items_n > kept) {
+        size_t farthest = 0;
+        for (size_t i = 1; i < files.items_n; i++)
+            if (llabs(files.items[i] - now) > llabs(files.items[farthest] - now))
+                farthest = i;
+        cleanup_free char *path = path_of(data_dir, tier, files.items[farthest]);
+        unlink(path);
+        files.items[farthest] = files.items[--files.items_n];
     }
-    return 0;
+    free(files.items);
 }
 
-/* Those that are farthest from now go, so that files of a clock that ran ahead do not stay. */
-static void drop_surplus(const char *data_dir, const struct tier *tier, struct numbers *files,
-                         int64_t now_ms)
+/* Combine the hours of each day before @end_day that has no file yet. */
+static int write_missing_days(const char *data_dir, int64_t end_day, int64_t now_ms,
+                              struct err *err)
 {
-    const int64_t now = now_ms / tier->span_ms;
-    while (files->items_n > tier->kept) {
-        size_t farthest = 0;
-        for (size_t i = 1; i < files->items_n; i++)
-            if (llabs(files->items[i] - now) > llabs(files->items[farthest] - now))
-                farthest = i;
-        cleanup_free char *path = path_of(data_dir, tier, files->items[farthest]);
-        unlink(path);
-        files->items[farthest] = files->items[--files->items_n];
+    const struct numbers hours = list_files(data_dir, &hour_files);
+    int rv = 0;
+    for (size_t i = 0; i < hours.items_n && rv == 0; i++) {
+        const int64_t day = hours.items[i] * USAGE_HOUR_MS / USAGE_DAY_MS;
+        cleanup_free char *path = path_of(data_dir, &day_files, day);
+        if (day < end_day && !file_exists(path))
+            rv = write_day(data_dir, day, err);
     }
+    free(hours.items);
+    drop_surplus(data_dir, &day_files, day_files.kept, now_ms);
+    return rv;
+}
+
+static int write_hour(const char *data_dir, const struct usage_block *hour, int64_t now_ms,
+                      struct err *err)
+{
+    const int64_t day = hour->start_ms / USAGE_DAY_MS;
+    cleanup_free char *path = path_of(data_dir, &hour_files, hour->start_ms / USAGE_HOUR_MS);
+    cleanup_free char *day_path = path_of(data_dir, &day_files, day);
+    /* Dropping comes first, so that it needs no commit of the file system's journal of its own. */
+    if (!file_exists(path)) {
+        if (write_missing_days(data_dir, MIN(day, now_ms / USAGE_DAY_MS), now_ms, err) < 0)
+            return err->code;
+        drop_surplus(data_dir, &hour_files, hour_files.kept - 1, now_ms);
+    }
+    if (write_file(data_dir, &hour_files, hour, err) < 0)
+        return err->code;
+    return file_exists(day_path) ? write_day(data_dir, day, err) : 0; /* the hour is late */
 }
 
 static int write_locked(const char *data_dir, const struct usage_block *hours, size_t n,
@@ -157,22 +181,9 @@ static int write_locked(const char *data_dir, const struct usage_block *hours, s
 {
     cleanup_free char *dir = str_printf("%s/usage", data_dir);
     int rv = file_exists(dir) ? 0 : file_mkdirs(dir, 0700, err) ?: file_sync_parent(dir, err);
-    for (size_t i = 0; i < n && rv == 0; i++) {
-        const int64_t day = hours[i].start_ms / USAGE_DAY_MS;
-        cleanup_free char *day_path = path_of(data_dir, &day_files, day);
-        rv = write_file(data_dir, &hour_files, &hours[i], err);
-        if (rv == 0 && file_exists(day_path)) /* the hour is late */
-            rv = write_day(data_dir, day, err);
-    }
-    struct numbers files = list_files(dir, &hour_files);
-    rv = rv ?: write_missing_days(data_dir, &files, now_ms / USAGE_DAY_MS, err);
-    if (rv == 0)
-        drop_surplus(data_dir, &hour_files, &files, now_ms);
-    free(files.items);
-    files = list_files(dir, &day_files);
-    drop_surplus(data_dir, &day_files, &files, now_ms);
-    free(files.items);
-    return rv;
+    for (size_t i = 0; i < n && rv == 0; i++)
+        rv = write_hour(data_dir, &hours[i], now_ms, err);
+    return rv ?: write_missing_days(data_dir, now_ms / USAGE_DAY_MS, now_ms, err);
 }
 
 int usage_archive_write(const char *data_dir, const struct usage_block *hours, size_t n,
