@@ -271,6 +271,8 @@ struct service {
     bool withdrawn FIELD(.since = 12);
     /* It is withdrawn, and a restore has undone what it did, so the next deploy runs it again. */
     bool is_reverted FIELD(.since = 12);
+    /* The revision of a restart that deletes what the older tasks wrote (task_layer.h), or 0. */
+    int64_t freeing_revision FIELD(.since = 12);
 } RECORD(service);
 
 enum {

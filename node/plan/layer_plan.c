@@ -182,7 +182,7 @@ void layer_plan_restart(struct store *store, const struct service *service,
                         struct plan_reply *reply)
 {
     cleanup_free char *title = str_printf("%s.%s", service->stack, service->name);
-    if (task_layer_matters(&service->spec) && task_layer_restart_deletes(store, service->stack))
+    if (task_layer_restart_deletes(store, service))
         dangers_add(
             reply, DEPLOY_DANGEROUS, REASON_WRITTEN_FILES, title,
             "the disk quota of %s is used up, so a restart deletes all files that %s has written "

@@ -2,6 +2,7 @@
 #include "store/task/task_layer.h"
 
 #include "base/base.h"
+#include "store/level.h"
 #include "store/quota/disk_quota_remaining.h"
 #include "store/spec/spec_change.h"
 
@@ -49,9 +50,16 @@ bool task_layer_is_kept(const struct task *task, const struct spec *spec,
     return service->stopped || !recreates(spec, new) || gains_storage(spec, new);
 }
 
-bool task_layer_restart_deletes(struct store *store, const char *stack)
+bool task_layer_restart_deletes(struct store *store, const struct service *service)
 {
     cleanup_of(disk_balance) struct disk_balance balance;
     disk_balance_read(store, &balance);
-    return disk_balance_room(&balance, stack).level != DISK_BELOW;
+    return store_level(store) >= TASK_LAYER_LEVEL && task_layer_matters(&service->spec) &&
+           disk_balance_room(&balance, service->stack).level != DISK_BELOW;
+}
+
+bool task_layer_frees_quota(const struct task *task, const struct service *service)
+{
+    return !task->keeps_written && service->freeing_revision == service->revision &&
+           task->revision < service->revision;
 }

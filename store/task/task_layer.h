@@ -28,8 +28,12 @@ bool task_layer_matters(const struct spec *spec);
 bool task_layer_is_kept(const struct task *task, const struct spec *spec,
                         const struct service *service);
 
-/* Return true if a restart deletes the data of the tasks of @stack. That is how a tenant, who
- * cannot delete old data, gets back within its disk quota. */
-bool task_layer_restart_deletes(struct store *store, const char *stack);
+/* Return true if a restart deletes the data of the tasks of @service. That is how a tenant, who
+ * cannot delete old data, gets back within its disk quota. It holds only for a restart that names
+ * the service, because only that one asks first. */
+bool task_layer_restart_deletes(struct store *store, const struct service *service);
+
+/* Return true if @task is being replaced by such a restart of @service. */
+bool task_layer_frees_quota(const struct task *task, const struct service *service);
 
 #endif

@@ -76,6 +76,7 @@ struct disk_watch {
     struct disk_balance balance;
     struct disk_report reported;
     bool must_report, reporting;
+    bool has_stopped; /* a task since the last report; whoever sees that must find the cause too */
     int64_t report_ms;
     bool must_lift, lifting; /* the limits of projects whose quota is gone */
     struct disk_amount free; /* on the disk */
@@ -400,6 +401,7 @@ static void disk_gate_stop_writers(struct disk_stack *s, struct disk_scan *scan)
     free(stopping.tasks);
     if (stopped)
         disk_stack_use(s)->stops++;
+    s->watch->has_stopped |= stopped;
 }
 
 /* A new task may start, so that somebody can delete files in it. But each one can write a little
@@ -698,7 +700,7 @@ static bool disk_publish(struct disk_watch *w, int64_t now)
     struct daemon *d = w->daemon;
     if (w->reporting || !has_news(w))
         return false;
-    if (now - w->report_ms < REPORT_MS)
+    if (now - w->report_ms < REPORT_MS && !w->has_stopped)
         return true;
     const struct disk_report *own = disk_balance_report(&w->balance, d->id);
     cleanup_free struct disk_use *used = mem_alloc(own->stacks_n, sizeof(*used));
@@ -707,7 +709,7 @@ static bool disk_publish(struct disk_watch *w, int64_t now)
     for (size_t i = 0; i < own->stacks_n; i++)
         if (own->stacks[i].bytes > 0 || own->stacks[i].files > 0 || own->stacks[i].stops > 0)
             used[change.report.stacks_n++] = own->stacks[i];
-    w->must_report = false;
+    w->must_report = w->has_stopped = false;
     w->reporting = true;
     controller_propose(w->controller, CHANGE_DISK_REPORT, &change, on_reported, w);
     return false;

@@ -29,8 +29,7 @@ void kept_files_begin(const struct agent_view *a, struct kept_files *ret)
         service.removed = true;
     if (a->run == 0 || a->state == TASK_COMPLETE || !task_layer_is_kept(task, &a->spec, &service))
         return;
-    ret->frees_quota = !task->keeps_written && service.spec.restarts != a->spec.restarts &&
-                       task_layer_restart_deletes(store, task->stack);
+    ret->frees_quota = task_layer_frees_quota(task, &service);
     ret->task = str_printf("%s.%s.%" PRId64, task->stack, task->service, task->slot);
 }
 

@@ -98,6 +98,8 @@ static int restart(struct apply *apply, const char *stack, const char *name, int
     record_copy(&spec_type, &service.spec, &spec);
     spec.restarts++;
     service.withdrawn = service.is_reverted = false;
+    if (task_layer_restart_deletes(apply->store, &service))
+        service.freeing_revision = service.revision + 1;
     service_revise(apply, &service, &spec, CAUSE_RESTARTED);
     *ret_stack_id = service.stack_id;
     return 0;

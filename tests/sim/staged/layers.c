@@ -175,3 +175,54 @@ STAGED_RUN(layer_data_is_kept_by_a_stop_while_a_rollout_is_paused)
     succeeds(N1, "stop app");
     within(30, has_flows(N3, KEPT));
 }
+
+static bool is_stopped_for_quota(void)
+{
+    return lines(succeeds(N1, "ps app"), "disk quota") > 0;
+}
+
+static void write_mib(struct box *b, const char *name, size_t mib)
+{
+    cleanup_free char *zeros = mem_alloc(mib << 20, 1);
+    cleanup_free char *file = str_printf(DATA_DIR "/containers/%s/upper/%s", b->id, name);
+    cleanup_free char *path = machine_path(b->machine, file);
+    expect(file_write_fast(path, zeros, mib << 20, 0644, NULL) == 0);
+    world->machines[b->machine].hoarded_bytes += mib << 20;
+    b->cpu_ms++;
+}
+
+/* A node reports the stop of a task at once, but its usage only once a second. */
+STAGED_RUN(layer_data_is_freed_by_a_restart_that_follows_the_quota_stop_at_once)
+{
+    form_cluster_of(1);
+    succeeds(N1, "quota set app disk=8m");
+    deploy_red("stop_grace_period: 0s");
+    struct box *b = (struct box *)next_running("red", NULL);
+    save_flows();
+    write_mib(b, "most", 7);
+    within(30, lines(succeeds(N1, "quota ls"), "7.* MiB / 8 MiB"));
+    for (int i = 0; running("red") == 1; i++) {
+        cleanup_free char *name = str_printf("more-%d", i);
+        expect(i < 50);
+        write_mib(b, name, 2);
+        pass_time(100);
+    }
+    within(10, is_stopped_for_quota());
+    expect(lines(succeeds(N1, "restart -d app"), "a restart deletes"));
+    within(30, lines(succeeds(N1, "cluster events app.red"), "deleted to free its disk quota"));
+}
+
+STAGED_RUN(layer_data_over_a_quota_is_kept_unless_a_restart_has_said_that_it_deletes)
+{
+    form_cluster_of(1);
+    compose("app", "services: {db: {image: db, environment: {SERVICE: db}},"
+                   " red: {image: red, environment: {SERVICE: red, DOES: hoard},"
+                   " depends_on: {db: {condition: service_started, restart: true}}}}");
+    succeeds(N1, "deploy -f app/compose.yaml");
+    save_flows();
+    succeeds(N1, "quota set app disk=1m");
+    within(120, is_stopped_for_quota());
+    pass_time(5000);
+    expect(!lines(succeeds(N1, "restart -d app.db"), "files that app.red"));
+    within(60, count_kept() == 1);
+}
