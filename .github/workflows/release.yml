@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# A tag becomes a release. CONTRIBUTING.md says how to set up the key, and how to run each step by hand.
+# A tag becomes a release. docs/project/releasing.md says how to set up the key, and how to run each step by hand.
 name: Release
 
 on:
