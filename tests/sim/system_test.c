@@ -112,8 +112,9 @@ static size_t show(uint64_t seed, const char *kind, bool verbose)
     static struct story story;
     story_draw(seed, &story);
     struct outcome result = kind ? run(&story, NULL, false) : (struct outcome){0};
-    if (kind && find_kind(&result, kind)) {
-        struct finding wanted = *find_kind(&result, kind);
+    const struct finding *found = kind ? find_kind(&result, kind) : NULL;
+    if (found) {
+        struct finding wanted = *found;
         story_shrink(&story, finds_the_same, &wanted);
     }
     result = run(&story, verbose ? stderr : stdout, verbose);
@@ -238,7 +239,7 @@ static void the_page_of_guarantees_has_each_permit_and_known_violation(void **st
     const char *known = strstr(page.data, "## Known violations");
     assert_non_null(known);
     for (size_t i = 0; known_violations[i].kind; i++)
-        if (!strstr(known, known_violations[i].sentence))
+        if (!strstr(known, str_or_empty(known_violations[i].sentence)))
             fail_msg("the page lacks '%s'", known_violations[i].sentence);
     for (; (known = strstr(known, "\n- ")); known++)
         listed++;

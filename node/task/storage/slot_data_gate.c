@@ -210,6 +210,15 @@ static bool is_recorded(const struct agent_view *a, const struct slot_gate *gate
     return all;
 }
 
+/* If its node were lost after the start, nobody would know that the slot has data. */
+static bool must_claim_first(const struct agent_view *a, const struct slot_gate *gate)
+{
+    cleanup_of(slot_data) struct slot_data data = {0};
+    return a->run == 0 && gate->mounts.targets_n > 0 && slot_owner_of(&a->task, &a->spec).kept &&
+           store_level(a->daemon->store) >= SLOT_DATA_LEVEL &&
+           (!find_data(a, &data) || owns(a, &data)) && !is_recorded(a, gate, &data);
+}
+
 /* Of a task whose volumes exist. */
 static void record_volumes(const struct agent_view *a, struct slot_gate *gate)
 {
@@ -605,8 +614,8 @@ static struct ruling check_slot(const struct agent_view *a, const void *state,
     if (stage != STAGE_START || spec_is_standalone(&a->spec))
         return RULING_GO;
     const bool has_none = gate->mounts.legacy || (!gate->mounts.targets_n && !gate->mounts.has_own);
-    return gate->known && (has_none || clock_boot_ms() < gate->open_until_ms) ? RULING_GO
-                                                                              : RULING_WAIT;
+    const bool is_ready = clock_boot_ms() < gate->open_until_ms && !must_claim_first(a, gate);
+    return gate->known && (has_none || is_ready) ? RULING_GO : RULING_WAIT;
 }
 
 static struct ruling on_slot_start(const struct agent_view *a, void *state)
@@ -640,6 +649,10 @@ static struct ruling get_data(const struct agent_view *a, void *state)
     bool foreign = gate->mounts.targets_n > 0 && find_data(a, &data) && !owns(a, &data);
     if (foreign && a->run == 0 && !gate->has_copy)
         return take_over(a, gate, &data);
+    if (clock_boot_ms() < gate->open_until_ms && must_claim_first(a, gate)) {
+        claim(a, gate, SLOT_KEPT, &data.current);
+        return RULING_GO;
+    }
     return prepare_volumes(a, gate, foreign ? NULL : &data.current);
 }
 

@@ -4,7 +4,7 @@
  * recorded that it starts without the data.
  *
  *     read the container's mounts ─► wait for the slot's other tasks ─► where is the data?
- *         here, or nowhere yet    create the volumes, start, and claim them in the background
+ *         here, or nowhere yet    create the volumes, claim those that are new, and start
  *         on a node that is up    copy it, claim it, then as above
  *         on a node that is lost  record that the task starts without it, then as above
  *

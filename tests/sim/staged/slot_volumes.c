@@ -467,3 +467,26 @@ STAGED_RUN(a_start_first_update_ends_although_its_image_adds_a_volume)
     deploy_start_first("4");
     deploy_start_first("5" WITH_VOLUME);
 }
+
+STAGED_RUN(a_replica_does_not_write_before_the_cluster_knows_of_its_volume)
+{
+    form_cluster_of(3);
+    succeeds(N1, "node pause n1");
+    succeeds(N1, "node pause n3");
+    compose("app",
+            "services: {db: {image: db, volumes: [/anonymous], environment: {SERVICE: shop.db}}}");
+    succeeds(N1, "deploy --yes -f app/compose.yaml --detach");
+    world->registry_away = true;
+    pass_time(1000);
+    expect(!running("shop.db"));
+    wires_cut_off(N2, true);
+    world->registry_away = false;
+    pass_time(20000);
+    expect(!running("shop.db"));
+    succeeds(N1, "node activate n1");
+    within(30, serving("shop.db") == 1);
+    wires_cut_off(N2, false);
+    pass_time(20000);
+    expect(serving("shop.db") == 1 && next_running("shop.db", NULL)->machine == N1);
+    expect(!lines(wherry(N1, "status --json")->output, "started_without_data"));
+}

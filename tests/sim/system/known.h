@@ -2,7 +2,7 @@
 /*
  * known - the violations that today's code has. Any other fails the test suite.
  *
- * Each has a run in staged/known.c that shows it. Delete both when the fault is fixed.
+ * Give each a staged run that shows it, and delete the entry when the fault is fixed.
  */
 #ifndef WHERRY_TESTS_SIM_SYSTEM_KNOWN_H
 #define WHERRY_TESTS_SIM_SYSTEM_KNOWN_H
@@ -11,7 +11,6 @@ static const struct known_violation {
     const char *kind;
     const char *sentence; /* the start of its sentence in docs/reference/guarantees.md */
 } known_violations[] = {
-    {"hides-loss-of-first-task", "If a node is lost just when a replica starts"},
     {0},
 };
 

@@ -47,7 +47,6 @@ static struct followed_data {
     enum storage_kind kind;
     bool mirrored;
     bool awaits_dump;     /* it has less than its floor until a dump is loaded */
-    bool is_recorded;     /* a census has listed a task of it as running, before any failover */
     bool has_failed_over; /* and nobody has dealt with that yet */
 } entries[STACKS * SERVICES * SLOTS];
 
@@ -530,10 +529,6 @@ static void on_data_census(void)
     for (struct followed_data *d = NULL; (d = next_entry(d));) {
         if (d->kind == PROJECT)
             edit_notes(d);
-        for (const struct task_info *t = NULL;
-             (t = census_task(d->object.stack, d->object.role, t));)
-            d->is_recorded |=
-                d->version == 0 && t->slot == d->object.slot && str_equal(t->state, "running");
         if (!d->awaits_dump || permit_find(PERMITS_TO_LOSE, d->object))
             continue;
         d->awaits_dump = false;
@@ -559,8 +554,8 @@ static void judge_kept_data(void)
         if (d->has_failed_over && data_is_in_use(o) &&
             violates(CHECK_LOSS_REPORTED,
                      census_has_problem(o.stack, o.role, "started_without_data"), NULL))
-            violation(d->is_recorded ? "hides-loss" : "hides-loss-of-first-task",
-                      "%sruns without its data, and 'wherry status' does not say so", d->name);
+            violation("hides-loss", "%sruns without its data, and 'wherry status' does not say so",
+                      d->name);
     }
 }
 
