@@ -86,6 +86,43 @@ struct volume_copy_request {
     bool replace;   /* … and what is in the volume goes */
 } RECORD(volume_copy_request);
 
+/* volume.files: list a directory of a volume as it is now. In names and paths, \xNN stands for a
+ * byte that is not printable UTF-8 (runtime/volume/volume_files.h). */
+struct volume_files_request {
+    char *node;
+    char *volume;
+    char *path; /* "": the top */
+} RECORD(volume_files_request);
+
+struct volume_file_info {
+    char *name;
+    char *type; /* "file", "dir", "symlink", ... */
+    int64_t size_bytes;
+    int64_t modified_ms;
+} RECORD(volume_file_info);
+
+struct volume_files_reply {
+    struct volume_file_info *files;
+    size_t files_n;
+    bool cut; /* the directory has more entries than these */
+} RECORD(volume_files_reply);
+
+/* volume.read: read a piece of a regular file. The node keeps nothing between two pieces. */
+struct volume_read_request {
+    char *node;
+    char *volume;
+    char *path;
+    int64_t offset;
+    char *stamp; /* from the reply for offset 0; every other offset requires it */
+} RECORD(volume_read_request);
+
+struct volume_read_reply {
+    struct bytes data;  /* empty at the end of the file */
+    int64_t size_bytes; /* of the whole file */
+    char *stamp;
+    bool changed; /* the file has been written to since its first piece */
+} RECORD(volume_read_reply);
+
 /* A volume's home is elsewhere from now on: its content was brought there. */
 struct volume_home_request {
     char *volume;

@@ -321,6 +321,8 @@ enum verb_flags {
       VERB_CONTAINER | VERB_CATCH_UP | VERB_DEPLOY)                                                \
     X("volume.pack", volume_copy_request, job_reply, api_volume_pack, VERB_CONTAINER)              \
     X("volume.unpack", volume_copy_request, job_reply, api_volume_unpack, VERB_CONTAINER)          \
+    X("volume.files", volume_files_request, volume_files_reply, api_volume_files, VERB_CONTAINER)  \
+    X("volume.read", volume_read_request, volume_read_reply, api_volume_read, VERB_CONTAINER)      \
     X("volume.locate", volume_request, volume_locate_reply, api_volume_locate,                     \
       VERB_CATCH_UP | VERB_DEPLOY)                                                                 \
     X("volume.start_empty", start_empty_request, start_empty_reply, api_volume_start_empty,        \

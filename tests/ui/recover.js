@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The buttons of findings, the Data tab, and the files of a backup. tests/e2e/web/recover_long.sh runs it.
+// The buttons of findings, the Data tab, and the files of a volume or backup. tests/e2e/web/recover_long.sh runs it.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import {
@@ -71,6 +71,80 @@ await test("the Data tab shows a volume's node and size, and that there is no ba
   await go("stacks/blog/data");
   await see("There are no volumes");
   await audit("data-empty");
+});
+
+async function download(name) {
+  const [saved] = await Promise.all([page.waitForEvent("download"), press(button(`Download ${name}`))]);
+  await see("in your browser's downloads", "dialog");
+  return saved.path();
+}
+
+await atBothWidths("a volume on another node is browsed, and a file is downloaded", async (look, width) => {
+  const name = `<img src=x> \\xf6 ${width}.html`;
+  await inApp(`mkdir -p "/files/live #%/$(printf "\\377")" && cd "/files/live #%/"*/ && ln -sfn /etc etc &&
+    rm -f pipe && mkfifo pipe && echo ${width} >"$(printf "<img src=x> \\366 ${width}.html")"`);
+  await go(width === DESKTOP.width ? "stacks/photos/data" : "volumes");
+  await link("Browse photos_files on n2").waitFor();
+  await press(link("Browse photos_files on n2"));
+  await see("The current files on n2");
+  await press(link("live #%/"));
+  await press(link("\\xff/"));
+  await row(/^etc\s*symlink/).waitFor();
+  await row(/^pipe\s*fifo/).waitFor();
+  assert.equal(await row(/^(etc|pipe)/).locator("a, button").count(), 0);
+  await look("volume-files");
+  assert.equal(await readFile(await download(name), "utf8"), `${width}\n`);
+  await confirm("Close");
+  await page.goto(`${page.url()}%2Fetc`);
+  await page.getByRole("alert").waitFor();
+  assert.equal(await row(/passwd/).count(), 0);
+  await look("volume-files-failing");
+  await link("photos_files").click();
+  await link("live #%/").waitFor();
+});
+
+await test("a volume's large, changing and countless files, and a node that is too old", async () => {
+  await page.setViewportSize(DESKTOP);
+  await inApp("cd /files && truncate -s 257M huge && cp noise log && mkdir many && cd many && seq 3001 | xargs touch");
+  try {
+    await go("stacks/photos/data");
+    await link("Browse photos_files on n2").click();
+    const noise = await inApp("sha256sum </files/noise");
+    assert.equal(await lab(`sha256sum <'${await download("noise")}'`), noise);
+    assert.equal(await page.locator("dialog").getByRole("alert").count(), 0);
+    await confirm("Close");
+    await lab(`has() { w 1 events --audit | grep 'downloaded noise on n2'; }; wait_for 60 'the audit trail' has`);
+    await button("Download huge").click();
+    await see("This file has 257 MiB", "dialog");
+    await confirm("Close");
+
+    let script = "echo more >>/files/log";
+    await page.route("**/volume.read*", async (route) => {
+      if (route.request().postDataJSON().offset) await inApp(script);
+      await route.continue();
+    });
+    assert.equal(await lab(`sha256sum <'${await download("log")}'`), noise);
+    await see("changed while it was read", "dialog");
+    await audit("volume-files-changed");
+    await confirm("Close");
+    script = ": >/files/log";
+    await button("Download log").click();
+    await see("became shorter", "dialog");
+    await confirm("Close");
+    await button("Refresh").click();
+    await row(/^log\s*0 B/).waitFor();
+
+    await link("many/").click();
+    await see("more than 3000 entries");
+    await audit("volume-files-cut");
+    const error = { code: "ERR_UNSUPPORTED", reason: "unknown_method", message: "no such method" };
+    await page.route("**/volume.files*", (route) => route.fulfill({ status: 501, json: { error } }));
+    await link("photos_files").click();
+    await see("Node n2 runs an older version");
+  } finally {
+    await page.unrouteAll({ behavior: "ignoreErrors" });
+    await inApp("cd /files && rm -r huge log many live*");
+  }
 });
 
 await lab('w 1 backup target set --schedule off --key-out "$LAB_RUN/recovery" "$LAB_DATA/vault"');

@@ -30,6 +30,7 @@ const struct audit_rule audit_rules[] = {
     {"volume.create", "volume", "volume", .text = "directory created"},
     {"volume.remove", "volume", "volume", .text = "data removed"},
     {"volume.pack", "volume", "volume", .text = "exported"},
+    {"volume.read", "volume", "volume", .text = "downloaded", .detail = "path", .unless = "stamp"},
     {"volume.unpack", "volume", "volume", .text = "imported"},
     {"volume.start_empty", "volume", "name", .text = "data abandoned"},
     {"volume.prune", .text = "volumes pruned", .unless = "dry_run"},

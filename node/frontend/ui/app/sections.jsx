@@ -44,7 +44,7 @@ const SECTIONS = {
   ],
   Data: [
     ["Backups", lazy("Backups"), "offsite.list"],
-    ["Volumes", headed(lazy("Volumes")), "volume.list"],
+    ["Volumes", lazy("Volumes"), "volume.list"],
   ],
   Settings: [
     ["Secrets", lazy("Secrets"), "content.list"],

@@ -38,7 +38,7 @@ static const struct {
      " offsite.cluster_status backup.list compose.inspect files.path files.compare push.similar"
      " network.check network.ports network.routes egress.blocked path.check container.diff"
      " container.look container.idle docker.inspect volume.list volume.inspect volume.locate"
-     " storage.survey snapshot.list debug.stalls template.start "},
+     " volume.files storage.survey snapshot.list debug.stalls template.start "},
 };
 
 static int count_reasons(const char *method)

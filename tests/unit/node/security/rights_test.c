@@ -237,6 +237,8 @@ static const struct {
     {"volume.inspect", "yynn"},
     {"volume.remove", "yynn"},
     {"volume.locate", "yynn"},
+    {"volume.files", "nnnn"},
+    {"volume.read", "nnnn"},
     {"volume.move", "nnnn"},
     {"volume.replace", "nnnn"},
     {"volume.operations", "ynyn"},

@@ -12,6 +12,7 @@ import { ActionButton } from "./findings.jsx";
 import { RemoveVolume, SIZES_EVERY_MS, volumeUse } from "./resources.jsx";
 import { BringBackDialog, Operations } from "./restore.jsx";
 import { Snapshots } from "./snapshots.jsx";
+import { BrowseVolume } from "./volume_files.jsx";
 
 const sizeOf = (v) => (v.measured ? `${v.size_cut ? "over " : ""}${bytes(v.size_bytes)}` : "–");
 
@@ -76,7 +77,16 @@ const Volumes = ({ rows }) => (
       ["Node", (v) => <NodeLink name={v.node} />, "labeled"],
       ["Size", sizeOf, "labeled nowrap"],
       ["Last backup", (v) => <LastBackup jobs={v.jobs} />, "labeled line"],
-      may("volume.move") && ["", (v) => v.movable && <ActionButton kind="move-volume" volume={v.name} />, "actions"],
+      may("volume.files") && [
+        "",
+        (v) => (
+          <div class="buttons">
+            {v.measured && <BrowseVolume {...v} />}
+            {v.movable && <ActionButton kind="move-volume" volume={v.name} />}
+          </div>
+        ),
+        "actions",
+      ],
     ]}
   />
 );
@@ -105,6 +115,7 @@ const OldData = ({ rows, after }) =>
             "",
             ({ name, node }) => (
               <div class="buttons">
+                <BrowseVolume {...{ name, node }} />
                 <Action
                   as={BringBackDialog}
                   verb="volume.replace"

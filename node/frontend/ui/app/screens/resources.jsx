@@ -5,13 +5,14 @@ import { Action } from "../actions.jsx";
 import { call } from "../api.js";
 import { askNodes, cluster, useCall, useLoad } from "../cluster.js";
 import { byName, bytes, count, matches, sum } from "../format.js";
-import { Ago, Card, Filter, Loaded, Missing, NodeLink, State, Table } from "../widgets.jsx";
+import { Ago, Card, Filter, Head, Loaded, Missing, NodeLink, State, Table } from "../widgets.jsx";
 import { isBackupOf, LastBackup } from "./backup_ages.jsx";
+import { BrowseVolume, VolumeFiles } from "./volume_files.jsx";
 
 export const SIZES_EVERY_MS = 300000; // counting the size of a volume reads all its folders
 
-/** `rowsOf(answers)` gives rows with a `name`, `nodes` and `size_bytes`. `removal(row, props)` is a row's button. */
-function OnNodes({ noun, title, rowsOf, use, removal, columns = [] }) {
+/** `rowsOf(answers)` gives rows with a `name`, `nodes` and `size_bytes`. `buttons(row, removal)` are those of a row. */
+function OnNodes({ noun, title, rowsOf, use, buttons, columns = [] }) {
   const [filter, setFilter] = useState("");
   const nodes = cluster.nodes.filter((n) => n.role !== "witness");
   const list = useLoad(
@@ -22,7 +23,7 @@ function OnNodes({ noun, title, rowsOf, use, removal, columns = [] }) {
   const rows = rowsOf(list.data ?? [])
     .filter((row) => matches(filter, row.name, ...row.nodes))
     .sort((a, b) => byName(a.name, b.name));
-  const button = { danger: true, verb: `${noun}.remove`, label: "Remove", disabled: !!list.error, after: list.reload };
+  const removal = { danger: true, verb: `${noun}.remove`, label: "Remove", disabled: !!list.error, after: list.reload };
   return (
     <Loaded from={list}>
       {(answers) => (
@@ -58,7 +59,7 @@ function OnNodes({ noun, title, rowsOf, use, removal, columns = [] }) {
                 ["Size", (row) => !row.away && `${row.size_cut ? "over " : ""}${bytes(row.size_bytes)}`, "tight"],
                 ...columns,
                 ["Created", (row) => <Ago ms={row.created_ms} />, "wide"],
-                ["", (row) => removal(row, button), "end"],
+                ["", (row) => buttons(row, removal), "end"],
               ]}
             />
           </Card>
@@ -107,7 +108,7 @@ export const RemoveVolume = ({ name, node, onlyOld, ...props }) => (
   </Action>
 );
 
-export function Volumes() {
+function AllVolumes() {
   const { targets = [], jobs = [] } = useCall("offsite.list").data ?? {};
   const located = useCall("volume.locate").data?.volumes ?? [];
   return (
@@ -116,8 +117,13 @@ export function Volumes() {
       title="Volume"
       rowsOf={(answers) => volumeRows(answers, located)}
       use={volumeUse}
-      removal={({ name, node, ...v }, button) =>
-        !usersOf(v) && !v.away && <RemoveVolume {...{ name, node }} {...button} />
+      buttons={({ name, node, ...v }, removal) =>
+        !v.away && (
+          <div class="buttons">
+            <BrowseVolume {...{ name, node }} />
+            {!usersOf(v) && <RemoveVolume {...{ name, node }} {...removal} />}
+          </div>
+        )
       }
       columns={
         targets.length
@@ -127,6 +133,16 @@ export function Volumes() {
     />
   );
 }
+
+export const Volumes = ({ title, name, tab = "" }) =>
+  name ? (
+    <VolumeFiles volume={decodeURIComponent(name)} place={decodeURIComponent(tab)} />
+  ) : (
+    <>
+      <Head title={title} />
+      <AllVolumes />
+    </>
+  );
 
 const unique = (items) => [...new Set(items)];
 const shortName = (name) => name.replace(/^docker\.io\/(library\/)?/, "").replace(/(sha256:\w{12})\w+/, "$1");
@@ -175,5 +191,5 @@ function imageRemoval({ name, nodes, copies }, button) {
 }
 
 export const Images = () => (
-  <OnNodes noun="image" title="Image" rowsOf={imageRows} use={imageUse} removal={imageRemoval} />
+  <OnNodes noun="image" title="Image" rowsOf={imageRows} use={imageUse} buttons={imageRemoval} />
 );

@@ -2,7 +2,7 @@
 // The CA that browsers need for sites without a public name, as `wherry ingress ca` prints it.
 import { useState } from "preact/hooks";
 import { call } from "../api.js";
-import { save } from "../backup_download.js";
+import { save } from "../download.js";
 import { may } from "../cluster.js";
 import { Problem } from "../widgets.jsx";
 
