@@ -25,6 +25,7 @@ const inApp = (script) => lab(`w 1 exec photos.app sh -c '${script}' </dev/null`
 const holds = (path, text) =>
   lab(`has() { [ "$(w 1 exec photos.app cat '${path}' </dev/null)" = '${text}' ]; }; wait_for 90 '${text}' has`);
 const link = (name) => page.getByRole("link", { name, exact: true });
+const crumb = (name) => page.getByLabel("Breadcrumb").getByRole("link", { name });
 const remedy = (name) => page.locator(".findings").getByRole("button", { name, exact: true }).first();
 const typeName = (name) => page.getByLabel("to confirm").fill(name);
 const isDisabled = (name) => page.locator("dialog").getByRole("button", { name, exact: true }).isDisabled();
@@ -99,7 +100,7 @@ await atBothWidths("a volume on another node is browsed, and a file is downloade
   await page.getByRole("alert").waitFor();
   assert.equal(await row(/passwd/).count(), 0);
   await look("volume-files-failing");
-  await link("photos_files").click();
+  await crumb("photos_files").click();
   await link("live #%/").waitFor();
 });
 
@@ -139,7 +140,7 @@ await test("a volume's large, changing and countless files, and a node that is t
     await audit("volume-files-cut");
     const error = { code: "ERR_UNSUPPORTED", reason: "unknown_method", message: "no such method" };
     await page.route("**/volume.files*", (route) => route.fulfill({ status: 501, json: { error } }));
-    await link("photos_files").click();
+    await crumb("photos_files").click();
     await see("Node n2 runs an older version");
   } finally {
     await page.unrouteAll({ behavior: "ignoreErrors" });
@@ -275,6 +276,13 @@ services: {web: {image: "demo/busybox:1", pull_policy: never, init: true, comman
   await lab("w 1 rm flaky");
 });
 
+const until = (what, condition) => lab(`is() { ${condition}; }; wait_for 90 '${what}' is`);
+const blogRuns = (commit) =>
+  until(
+    `commit ${commit}`,
+    `w 1 git inspect blog | jq -e '.[0].stack | .state == "deployed" and (.deployed | startswith("${commit}"))'`,
+  );
+
 async function push(port, subject) {
   await git(
     `sed -i "s|ports: .*|ports: ['${port}:80']|" compose.yaml && git commit -qam '${subject}' && git push -q origin HEAD`,
@@ -306,11 +314,136 @@ await atBothWidths(
     await remedy(`Review commit ${second}`).click();
     await page.getByLabel("Accept the dangerous").check();
     await confirm("Deploy");
-    await lab(
-      `is() { w 1 git inspect blog | jq -e '.[0].stack | .state == "deployed" and (.deployed | startswith("${second}"))'; }; wait_for 90 'the deploy' is`,
-    );
+    await blogRuns(second);
   },
 );
+
+/** Presses a finding's button on the overview, and confirms. */
+async function follow(label, subject) {
+  await go("");
+  await remedy(`${label} ${subject}`).click();
+  await confirm(label);
+}
+
+await test("a paused git source is resumed, and its rollback is undone", async () => {
+  await page.setViewportSize(DESKTOP);
+  await lab("w 1 git pause blog");
+  await git(`sed -i "s|^    image: .*|&\\n    hostname: later|" compose.yaml`);
+  const commit = await git("git commit -qam later && git push -q origin HEAD && git rev-parse --short=7 HEAD");
+  await follow("Resume", "blog");
+  await blogRuns(commit);
+  await lab("w 1 rollback --yes blog");
+  assert.doesNotMatch(await lab("w 1 inspect blog.web"), /"later"/);
+  await remedy(`Review commit ${commit}`).click();
+  await see("This undoes the rollback of blog", "dialog");
+  assert.ok(await isDisabled("Deploy"));
+  await page.getByLabel("even with dangerous").check();
+  await audit("rolled-back-dialog");
+  await confirm("Deploy");
+  await blogRuns(commit);
+  assert.match(await lab("w 1 inspect blog.web"), /"later"/);
+  await remedy(`Review commit ${commit}`).waitFor({ state: "detached" });
+});
+
+const BUSYBOX = 'image: "demo/busybox:1", pull_policy: never, init: true';
+const on = (node) => `deploy: {placement: {constraints: ["node.hostname == ${node}"]}}`;
+const deployStack = (stack, services, options = "") =>
+  lab(`w 1 deploy ${options} -f "$(compose ${stack} <<'YAML'
+services: {${services}}
+volumes: {one: {}, two: {}}
+YAML
+)"`);
+
+/** Runs `story(touch)`, and removes the stack and its volumes afterwards. `touch` creates a file in its first service. */
+const withStack = (what, stack, story) =>
+  test(what, async () => {
+    try {
+      await story((path) => lab(`w 1 exec ${stack}.app touch ${path} </dev/null`));
+    } finally {
+      await lab(`w 1 rm ${stack} || true`); // so as not to hide a failed deploy
+      for (const name of [`${stack}_one`, `${stack}_two`])
+        await until(`the removal of ${name}`, `w 1 volume rm ${name} || [[ $(w 1 volume ls -q) != *${name}* ]]`);
+    }
+  });
+
+await withStack("a paused rollout is resumed", "slow", async (touch) => {
+  const app = `app: {${BUSYBOX}, command: sleep 100000, volumes: ["one:/v"]}`;
+  const web = (test) => `${app}, web: {${BUSYBOX}, command: sleep 100000, volumes: ["one:/v:ro"], deploy: {replicas: 2},
+    healthcheck: {test: "${test}", interval: 1s, start_interval: 1s, start_period: 1h}}`;
+  await deployStack("slow", web("true"));
+  await deployStack("slow", web("test -e /v/ready"), "-d");
+  await lab("w 1 service rollout pause slow.web");
+  await touch("/v/ready");
+  await follow("Resume", "slow.web");
+  await until("the rollout", `w 1 ls --json | jq -e '.[] | select(.name == "slow.web") | .state == "running"'`);
+  assert.match(await lab("w 1 inspect slow.web"), /ready/);
+});
+
+await withStack("a job that has failed is run again", "cron", async (touch) => {
+  await deployStack(
+    "cron",
+    `app: {${BUSYBOX}, command: sleep 100000, volumes: ["one:/v"]},
+    job: {${BUSYBOX}, command: mv /v/input /v/output, volumes: ["one:/v"], restart: "no", deploy: {mode: replicated-job},
+      x-wherry: {schedule: "0 0 1 1 *"}}`,
+  );
+  await lab("w 1 job run cron.job || true");
+  await go("");
+  await remedy("Run cron.job").waitFor();
+  await touch("/v/input");
+  await follow("Run", "cron.job");
+  await until("the output", "w 1 exec cron.app test -e /v/output </dev/null");
+  await remedy("Run cron.job").waitFor({ state: "detached" });
+});
+
+await withStack("a backup that has failed is made again", "dump", async (touch) => {
+  await deployStack(
+    "dump",
+    `app: {${BUSYBOX}, command: sleep 100000, volumes: ["one:/v"], x-wherry: {backup: {dump: "ls /v/table"}}}`,
+  );
+  await lab("w 1 backup now dump_one || true");
+  await go("");
+  await remedy("Back up dump_one").waitFor();
+  const before = (await json("backup ls dump_one")).length;
+  await touch("/v/table");
+  await follow("Back up", "dump_one");
+  await until("the backup", `w 1 backup ls dump_one --json | jq -e 'length > ${before}'`);
+  await remedy("Back up dump_one").waitFor({ state: "detached" });
+});
+
+const nodeOf = async (volume) => (await json("volume ls")).find((v) => v.name === volume).node;
+
+await withStack("a move is given up", "stuck", async () => {
+  // The move waits for the service to stop, whose first run ignores SIGTERM.
+  const script = "mkdir /v/first && trap '' TERM; exec sleep 100000";
+  await deployStack("stuck", `app: {${BUSYBOX}, command: [sh, -c, "${script}"], stop_grace_period: 1h, volumes: ["one:/v"]}`);
+  const from = await nodeOf("stuck_one");
+  const [{ id }] = await json("ps stuck.app");
+  try {
+    await lab(`w 1 volume move --timeout 1s stuck_one ${from === "n3" ? "n2" : "n3"} || true`);
+    await follow("Give up", "the restore or move of stuck_one");
+    await remedy("Give up the restore or move of stuck_one").waitFor({ state: "detached" });
+  } finally {
+    await lab(`w 1 container kill --node ${from} t${id} || true`);
+  }
+  await until("the service", "w 1 exec stuck.app true </dev/null");
+  assert.equal(await nodeOf("stuck_one"), from);
+});
+
+await withStack("a volume is moved to the service's other one", "split", async () => {
+  const service = (more) => `{${BUSYBOX}, command: sleep 100000, ${more}}`;
+  await deployStack(
+    "split",
+    `app: ${service(`volumes: ["one:/one"], ${on("n3")}`)}, old: ${service(`volumes: ["two:/two"], ${on("n2")}`)}`,
+  );
+  await lab("w 1 exec split.old touch /two/kept </dev/null");
+  await deployStack("split", `app: ${service('volumes: ["one:/one", "two:/two"]')}`, "-d --prune --yes");
+  await go("");
+  await remedy("Move split_two").click();
+  await see("Copies split_two from n2 to n3", "dialog");
+  await confirm("Move");
+  await until("the service", "w 1 exec split.app test -e /two/kept </dev/null");
+  assert.equal(await nodeOf("split_two"), "n3");
+});
 
 await test("a tenant and a viewer are offered only what they may call, and unknown actions are ignored", async () => {
   const offered = async () => new Set(await page.locator(".screen :is(.card button, .card .button)").allTextContents());

@@ -50,15 +50,20 @@ static void judge_source(struct store *store, const struct git_source *source, i
     }
 }
 
-static void note_rollback(struct store *store, const struct git_stack *row, struct health_reply *to)
+static void note_rollback(struct store *store, const struct git_stack *row, bool is_paused,
+                          struct health_reply *to)
 {
     cleanup_of(undone_release) struct undone_release undone = {0};
     if (git_stack_is_preview(row) || !undone_release_find_any(store, row, &undone))
         return;
     cleanup_free char *advice =
         str_printf("push a fix, or run 'wherry git sync --force %s'", row->name);
-    diagnose_add(to, REASON_GIT_ROLLED_BACK, FINDING_NOTE, KIND, row->name, advice,
-                 "the stack was rolled back, and is not deployed again until a commit changes it");
+    struct health_finding *f = diagnose_add(
+        to, REASON_GIT_ROLLED_BACK, FINDING_NOTE, KIND, row->name, advice,
+        "the stack was rolled back, and is not deployed again until a commit changes it");
+    if (!is_paused)
+        diagnose_offer(f, ACTION_ACCEPT_COMMIT,
+                       (struct action_names){.name = row->name, .commit = row->commit});
 }
 
 static void note_awaited_work(struct store *store, const struct git_stack *row, int64_t now_ms,
@@ -125,7 +130,7 @@ static void judge_stack(struct store *store, const struct git_stack *row, struct
     }
     cleanup_free char *rollback = git_stack_setback(store, row);
     if (!rollback && !*str_or_empty(row->error)) {
-        note_rollback(store, row, to);
+        note_rollback(store, row, source.paused, to);
         return;
     }
     if (row->awaits_image && row->state != GIT_REMOVING)

@@ -46,11 +46,11 @@ function Sync({ subject, ...props }) {
   );
 }
 
-/** Shows why `commit` is held. The node refuses to deploy it if another has been pushed since. */
+/** Shows why `commit` does not run. The node refuses to deploy it if another has been pushed since. */
 export function AcceptDialog({ name, commit, ...props }) {
   const list = usePlan("git.list", { name });
   const stack = list.data?.sources[0].stack;
-  const isHeld = stack?.held && stack.commit === commit;
+  const isOpen = stack?.commit === commit && (stack.held || stack.rolled_back);
   const [accepted, setAccepted] = useState(false);
   return (
     <Dialog
@@ -58,29 +58,37 @@ export function AcceptDialog({ name, commit, ...props }) {
       form
       danger
       label="Deploy"
-      title={`Deploy the held ${props.subject}`}
+      title={`Deploy ${props.subject}`}
       request={{ name, commit, force: true }}
-      ready={!!isHeld && accepted}
+      ready={isOpen && accepted}
     >
       <Loaded from={list}>
         {() =>
-          isHeld ? (
+          isOpen ? (
             <>
               <p>
                 <b>{name}</b>: {stack.subject}
               </p>
-              <p class="notice bad">
-                <Words text={stack.error} />
-              </p>
-              <pre class="held-log" tabindex="0" role="group" aria-label="Output of the deploy">
-                {stack.log}
-              </pre>
+              {stack.held ? (
+                <>
+                  <p class="notice bad">
+                    <Words text={stack.error} />
+                  </p>
+                  <pre class="held-log" tabindex="0" role="group" aria-label="Output of the deploy">
+                    {stack.log}
+                  </pre>
+                </>
+              ) : (
+                <p class="notice warn">
+                  This undoes the rollback of {name}. If the commit is broken, push a fix instead.
+                </p>
+              )}
               <Check value={accepted} set={setAccepted}>
-                Accept the dangerous changes of this commit
+                {stack.held ? "Accept the dangerous changes of this commit" : "Deploy it, even with dangerous changes"}
               </Check>
             </>
           ) : (
-            <p>This commit is no longer held.</p>
+            <p>This commit no longer waits for you.</p>
           )
         }
       </Loaded>
