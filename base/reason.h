@@ -254,6 +254,7 @@ struct err;
     X(DNS_ZONE_FAILED, "dns_zone_failed")                                                          \
     X(NOTIFIER_FAILING, "notifier_failing")                                                        \
     X(GIT_POLL_FAILED, "git_poll_failed")                                                          \
+    X(GIT_KEY_REFUSED, "git_key_refused")                                                          \
     X(GIT_DEPLOY_FAILED, "git_deploy_failed")                                                      \
     X(GIT_COMMIT_HELD, "git_commit_held")                                                          \
     X(GIT_DEPLOY_QUEUED, "git_deploy_queued")                                                      \

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/os/process.h"
+#include "base/reason.h"
 #include "cli/git/commit_trailer.h"
 #include "cli/git/git_sandbox.h"
 #include "cli/git/submodule_url.h"
@@ -30,16 +31,19 @@ enum {
 
 static const struct {
     const char *said;
+    enum reason reason;
     const char *meaning;
 } explanations[] = {
-    {"Permission denied (publickey", "the server refused the deploy key"},
-    {"HOST IDENTIFICATION HAS CHANGED",
+    {"Permission denied (publickey", REASON_GIT_KEY_REFUSED, "the server refused the deploy key"},
+    {"HOST IDENTIFICATION HAS CHANGED", REASON_NONE,
      "the server's host key has changed; if you expect that, set the new one with --known-hosts"},
-    {"Host key verification failed", "the server's host key is not known; see --known-hosts"},
-    {"Authentication failed", "the server refused the access token"},
-    {"could not read Username",
+    {"Host key verification failed", REASON_NONE,
+     "the server's host key is not known; see --known-hosts"},
+    {"Authentication failed", REASON_NONE, "the server refused the access token"},
+    {"could not read Username", REASON_NONE,
      "the repository is private or does not exist; set an access token with --token-stdin"},
-    {"ssh: not found", "ssh is not installed on the leader; install openssh-client on all nodes"},
+    {"ssh: not found", REASON_NONE,
+     "ssh is not installed on the leader; install openssh-client on all nodes"},
 };
 
 static bool is_full(const char *output)
@@ -56,7 +60,8 @@ static int explain(char *output, struct err *err)
         return err_set(err, ERR_TOOBIG, "the repository is too large: git ran out of space");
     for (size_t i = 0; i < ARRAY_SIZE(explanations); i++)
         if (strstr(output, explanations[i].said))
-            return err_set(err, ERR_UNAVAILABLE, "%s", explanations[i].meaning);
+            return err_set_reason(err, ERR_UNAVAILABLE, explanations[i].reason, NULL, "%s",
+                                  explanations[i].meaning);
     for (char *line; clean.len == 0 && (line = strsep(&output, "\r\n"));)
         if (!str_starts(line, "warning:"))
             text_clean(line + (str_starts(line, "fatal: ") ? strlen("fatal: ") : 0), &clean);
@@ -158,11 +163,13 @@ void git_fetch_refs(const struct git_order *order, struct git_answer *answer)
 {
     struct buf refs = BUF_INIT, hosts = BUF_INIT;
     struct err err;
-    if (list_refs(order, &refs, &err) < 0)
+    if (list_refs(order, &refs, &err) < 0) {
         answer->outcome.error = str_copy(err.msg);
-    else if (refs.len >= GIT_LISTING_MAX)
+        answer->reason = str_copy(reason_name(err.reason));
+    } else if (refs.len >= GIT_LISTING_MAX) {
         answer->outcome.error = str_printf(
             "the list of branches and tags is too long (limit %d MiB)", GIT_LISTING_MAX >> 20);
+    }
     answer->listing = buf_take(&refs);
     if (!*str_or_empty(order->settings.known_hosts))
         file_read(GIT_KNOWN_HOSTS, KNOWN_HOSTS_MAX, &hosts, &err);

@@ -107,6 +107,7 @@ struct git_source_info {
      * otherwise. */
     bool safe_defaults;
     char *rights; /* whose rights it has: "user ann", "token ci" or "admin" */
+    char *reason; /* of @error (base/reason.h), if that is of the poll and has one; otherwise "" */
 } RECORD(git_source_info);
 
 /* The reply of git.list: all sources, or only the source that the request names. */

@@ -53,6 +53,7 @@ struct git_order {
 struct git_answer {
     struct git_outcome outcome;
     char *listing;     /* for a poll: the output of `git ls-remote --symref` */
+    char *reason;      /* for a poll: the code of its error (base/reason.h), or "" */
     char *known_hosts; /* the SSH known_hosts content after the poll */
     bool is_accepted;  /* the fetched commit accepts its dangerous findings (commit_trailer.h) */
 } RECORD(git_answer);

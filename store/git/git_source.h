@@ -35,6 +35,7 @@ enum {
     GIT_SAFE_DEFAULTS_LEVEL = 11, /* the feature level from which new sources get safe_defaults */
     /* The feature level from which git leaves rollbacks alone, and webhooks look for new images. */
     GIT_RECHECK_LEVEL = 11,
+    GIT_REASON_LEVEL = 12, /* from this feature level on, the error of a poll has a reason code */
     GIT_SOURCES_MAX = 200,
     GIT_STACKS_MAX = 2000,   /* git_stack rows, including expired previews */
     GIT_INTERVAL_MS = 60000, /* the default time between polls */
@@ -108,6 +109,7 @@ struct git_source {
     /* By default, its updates start new tasks before they stop old ones, and roll back on failure.
      */
     bool safe_defaults FIELD(.since = 11);
+    char *reason FIELD(.since = 12); /* of @problem (base/reason.h); "": it has none of its own */
 } RECORD(git_source);
 
 enum git_state {
@@ -209,6 +211,7 @@ struct change_git_report {
     struct git_ref ref;
     struct git_ref *branches; /* for previews */
     size_t branches_n;
+    char *reason FIELD(.since = 12); /* of @problem */
 } RECORD(change_git_report);
 
 /* Begin a deploy, and create its token. The change's result is the ID of the token. */

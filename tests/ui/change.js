@@ -460,9 +460,10 @@ await test("an app from a Dockerfile changes its domain and port in the Domains 
   await field("Container port").fill("80");
   await audit("domains-dockerfile");
   await button("Save the domain of plain").click();
-  await see("plain.test is still in HOME_URL", "dialog");
+  await see("no longer answers at plain.test", "dialog");
   await confirm("Save");
   await serves("other.test", "plain");
+  await see("still has plain.test in HOME_URL");
   for (const [name, text] of [
     ["Variables", "gets them as environment variables"],
     ["Settings", "built from the Dockerfile"],

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Polls: one `git ls-remote` for all sources that reach a repository in the same way. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/automation/git/git_child_process.h"
 #include "node/automation/git/git_ls_remote.h"
 #include "node/security/trust/git_credentials.h"
+#include "store/level.h"
 
 #include <ctype.h>
 
@@ -23,6 +25,7 @@ static bool is_alike(const char *a, const char *b)
 static bool is_news(const struct git_source *source, const struct change_git_report *report)
 {
     if (source->requests != source->answered ||
+        !str_equal(str_or_empty(report->reason), str_or_empty(source->reason)) ||
         (*str_or_empty(report->known_hosts) && !*str_or_empty(source->settings.known_hosts)))
         return true;
     return report->problem ? !is_alike(report->problem, str_or_empty(source->problem))
@@ -48,6 +51,8 @@ static void on_polled(void *arg)
             report.problem = str_copy(answer->outcome.error);
         else
             git_listing_read(answer->listing, &source->settings, &row, &report);
+        if (store_level(t->gitops->daemon->store) >= GIT_REASON_LEVEL)
+            report.reason = str_copy(reason_name(reason_parse(answer->reason)));
         if (is_news(source, &report))
             git_task_propose(t, CHANGE_GIT_REPORT, &report);
     }

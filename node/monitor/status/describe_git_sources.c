@@ -161,6 +161,7 @@ void git_describe_source(struct store *store, const struct git_source *source, i
             ret->error = last_error(store, source, &rows[i], now_ms);
     }
     record_free_list(&git_stack_type, rows, n);
+    ret->reason = str_copy(stopped ? "" : source->reason);
     ret->state = str_copy(source->paused                   ? "paused"
                           : stopped                        ? "stopped"
                           : *str_or_empty(source->problem) ? "error"

@@ -188,6 +188,7 @@ int apply_git_set(struct apply *apply, const struct change_git_set *change, stru
     row.answered = old.answered;
     row.reports = old.reports;
     row.problem = old.problem;
+    row.reason = old.reason;
     row.waiting = old.waiting;
     row.listing = NULL;
     row.created_ms = old.id ? old.created_ms : apply->now_ms;
@@ -400,6 +401,7 @@ int apply_git_report(struct apply *apply, const struct change_git_report *change
     if (!*str_or_empty(source.settings.known_hosts))
         git_set_text(&source.settings.known_hosts, change->known_hosts);
     git_set_text(&source.problem, problem);
+    git_set_text(&source.reason, change->reason);
     git_set_text(&source.listing, change->listing);
     source.answered = change->requests;
     source.reports++;

@@ -7,6 +7,7 @@ import { Field, useFields } from "../form.jsx";
 import { plainHost } from "../format.js";
 import { Address, Card, Check, Commit, Outside, Words } from "../widgets.jsx";
 import { ChangeForm, Value } from "./change_form.jsx";
+import { Notices } from "./new_form.jsx";
 
 const AS_CLUSTER = ":cluster"; // as GIT_AS_CLUSTER
 
@@ -249,12 +250,10 @@ function domainGroup(service, routes, project) {
 
 /** Without a Compose file, the domain and the port are settings of the git source. */
 function GitDomain({ source, row }) {
-  const { domain, port, env } = source.settings;
+  const { domain, port } = source.settings;
   const [v, bind] = useFields({ domain, port: port || "" });
   const settings = { domain: plainHost(v.domain), port: +v.port };
   const isMoved = !!domain && settings.domain !== domain;
-  // Saving shows no plan, so the node's warning would come only after the deploy.
-  const stale = env.map(split).filter(([, value]) => isMoved && value.toLowerCase().includes(domain));
   if (row !== source.stack)
     return (
       <p class="notice busy">
@@ -270,6 +269,7 @@ function GitDomain({ source, row }) {
             <Field label="Container port" type="number" min="1" max="65535" placeholder="EXPOSE" {...bind("port")} />
           </div>
           <small>Without a port, Wherry uses the Dockerfile’s EXPOSE.</small>
+          <Notices of={source.stack.warnings} />
           <div class="tools">
             <SaveSource
               {...{ source, settings }}
@@ -278,8 +278,6 @@ function GitDomain({ source, row }) {
             >
               Deploys the newest commit again {settings.domain ? `at ${settings.domain}` : "without a domain"}.
               {isMoved && ` The app no longer answers at ${domain}.`}
-              {stale.length > 0 &&
-                ` ${domain} is still in ${stale.map(([name]) => name).join(", ")}: change that in the Variables tab.`}
             </SaveSource>
           </div>
         </div>

@@ -39,7 +39,7 @@ function GitDeploy({ source }) {
   const { name, stack, state, public_key } = source;
   const error = !source.polling && !["pending", "deploying"].includes(state) && source.error;
   // The first poll comes before anybody could have added the key.
-  const needsKey = error && public_key && !stack.commit && error.includes("refused the deploy key");
+  const needsKey = error && public_key && !stack.commit && source.reason === "git_key_refused";
   const log = stack.output || stack.log;
   return (
     <Card title="Deploy from git" beside={<State is={source.polling ? "polling" : needsKey ? "waiting" : state} />}>
