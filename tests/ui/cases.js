@@ -73,7 +73,7 @@ await test("each screen shows the cluster, and passes axe-core", async () => {
     ["ingress", "https://shop.test"],
     ["volumes", "used by shop.db"],
     ["images", "demo/busybox:1"],
-    ["git", "No stack is deployed from git"],
+    ["git", "No app is deployed from git"],
     ["secrets", "No secrets yet"],
     ["notifications", "Nobody is told"],
     ["graphs", "Top services by memory"],
@@ -116,7 +116,7 @@ await test("logs of all replicas come in time order and go on; markup in logs an
   await audit("logs");
   await lab("w 1 egress set shop any");
   await go("stacks/shop.web/settings");
-  await see("An admin, for stack shop");
+  await see("An admin, for app shop");
   await see("note=<img src=x onerror=alert(2)>");
   await see("PASSWORD=••••");
   await audit("settings");
@@ -140,7 +140,7 @@ await test("update: a stack from the command line opens with its files, and keep
   assert.deepEqual(await page.locator(".diff > div").allTextContents(), ["+ environment: SIZE=large"]);
   await audit("update");
   await button("Deploy notes").click();
-  await see(/Deploy of notes (accepted|is done)/);
+  await see(/Deploy of notes (has started|is done)/);
   assert.deepEqual((await inspect("notes.app")).spec.environment.sort(), ["COLOUR=green", "SHAPE=round", "SIZE=large"]);
   await button("Show plan").click();
   await see("All services are up to date.");
@@ -163,7 +163,7 @@ const environment = async (name) => (await inspect(name)).spec.environment.sort(
 async function planAndDeploy(stack) {
   await button("Show plan").click();
   await button(`Deploy ${stack}`).click();
-  await see(new RegExp(`Deploy of ${stack} (accepted|is done)`));
+  await see(new RegExp(`Deploy of ${stack} (has started|is done)`));
 }
 
 await test("a stack's history rolls it back, and Update then edits the variables and env_file that run", async () => {
@@ -230,9 +230,9 @@ await test("a rollback that opens a site needs its own confirmation, and is refu
 
 await test("two people edit a stack: a name in use is pointed out, and an outdated plan is refused", async () => {
   await go("deploy");
-  await page.getByLabel("Stack name").fill("shop");
-  await see("A stack named shop already exists");
-  await page.getByLabel("Stack name").fill("pair");
+  await page.getByLabel("App name").fill("shop");
+  await see("An app named shop already exists");
+  await page.getByLabel("App name").fill("pair");
   await editor.fill(`${BLOG}    deploy: {replicas: 0}\n`);
   await page.getByLabel("Variables (.env)").fill("COLOUR=red");
   await planAndDeploy("pair");
@@ -248,7 +248,7 @@ await test("two people edit a stack: a name in use is pointed out, and an outdat
   await other.goto(`${url}#/deploy/pair`);
   await other.getByLabel("Variables (.env)").fill("COLOUR=theirs");
   for (const name of ["Show plan", "Deploy pair"]) await other.getByRole("button", { name }).click();
-  await other.getByText(/Deploy of pair (accepted|is done)/).waitFor();
+  await other.getByText(/Deploy of pair (has started|is done)/).waitFor();
   await other.close();
 
   await button("Deploy pair").click();
@@ -261,7 +261,7 @@ await test("two people edit a stack: a name in use is pointed out, and an outdat
 
 await test("variables that were too large to store are asked for again", async () => {
   await go("deploy");
-  await page.getByLabel("Stack name").fill("bulk");
+  await page.getByLabel("App name").fill("bulk");
   await editor.fill(`${BLOG}    deploy: {replicas: 0}\n`);
   await page.getByLabel("Variables (.env)").fill(`COLOUR=red\n#${"0".repeat(70000)}`);
   await planAndDeploy("bulk");
@@ -295,7 +295,7 @@ await test("a stack is restarted, stopped and started with one call each", async
 await test("deploy: a mistake is shown at its line, in the command line's words", async () => {
   const wrong = BLOG.replace("command", "comand");
   await go("deploy");
-  await page.getByLabel("Stack name").fill("blog");
+  await page.getByLabel("App name").fill("blog");
   await editor.fill(wrong);
   await editor.press("Control+Enter");
   await see(await lab(`cd "$(dirname "$(compose blog <<<'${wrong}')")"; w 1 plan 2>&1 | grep -o 'compose.yaml:4:.*'`));
@@ -337,7 +337,7 @@ await test("deploy: dropped files, plan, button; an update shows its diff", asyn
   ]);
   await audit("deploy-plan");
   await button("Deploy blog").click();
-  await see(/Deploy of blog (accepted|is done)/);
+  await see(/Deploy of blog (has started|is done)/);
   assert.deepEqual((await inspect("blog.app")).spec.environment, ["COLOUR=blue"]);
   await page.reload();
   assert.equal(await page.getByLabel("Variables (.env)").inputValue(), "COLOUR=blue");

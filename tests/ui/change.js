@@ -45,7 +45,7 @@ async function showPlan(stack) {
 
 async function deployPlan(stack) {
   await submit(`Deploy ${stack}`);
-  await see(new RegExp(`Deploy of ${stack} (accepted|is done|has failed)`), "dialog");
+  await see(new RegExp(`Deploy of ${stack} (has started|is done|has failed)`), "dialog");
   await confirm("Close");
 }
 
@@ -231,7 +231,7 @@ for (const [size, where] of [
         `has() { [ "$(w 1 exec ${name}.db cat /data/seen </dev/null | xargs)" = '${text}' ]; }; wait_for 90 '${text}' has`,
       );
     await go("deploy");
-    await field("Stack name").fill(name);
+    await field("App name").fill(name);
     await field("Compose file").fill(notes('"${RELEASE}"'));
     await field("Variables (.env)").fill("RELEASE=one");
     await showPlan(name);
@@ -474,7 +474,9 @@ await test("an app from a Dockerfile changes its domain and port in the Domains 
     assert.doesNotMatch(await page.locator(".screen").textContent(), /the Compose file/i);
   }
 
-  await lab("w 1 rollback -d --yes plain");
+  // A deploy that is rolled back before it has finished counts as failed.
+  await lab("w 1 git sync plain && w 1 rollback -d --yes plain");
+  await see(/^rolled back$/, ".facts");
   await tab("Variables");
   await field("HOME_URL").fill("https://other.test");
   await button("Save the variables of plain").click();

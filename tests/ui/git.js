@@ -22,10 +22,10 @@ await logIn();
 await test("add: the deploy key is shown, and the stack is deployed once the server has the key", async () => {
   const commit = await push("<img src=x> first");
   await go("git");
-  await see("No stack is deployed from git");
+  await see("No app is deployed from git");
   await audit("git-empty");
   await button("Add repository").click();
-  await field("Stack name").fill("blog");
+  await field("App name").fill("blog");
   await field("Repository URL").fill("file:///blog");
   await submit("Add");
   await see("invalid repository URL", "dialog");
@@ -133,10 +133,10 @@ await test("a viewer can only look, and a limited token sees only its own source
   await go("git/blog");
   await see("No such git source");
   await go("git");
-  await see("No stack is deployed from git");
+  await see("No app is deployed from git");
   await button("Add repository").click();
   await see("with the rights of your token", "dialog");
-  await field("Stack name").fill("other");
+  await field("App name").fill("other");
   await field("Repository URL").fill(URL);
   await submit("Add");
   await page.locator("dialog").getByRole("alert").waitFor();
@@ -156,7 +156,7 @@ await test("an admin's edit keeps the source's token; remove leaves the stack ru
   await button("Remove blog").click();
   await page.getByLabel("to confirm").fill("blog");
   await confirm("Remove");
-  await see("No stack is deployed from git");
+  await see("No app is deployed from git");
   await go("stacks/blog");
   await see("1/1");
   assert.equal(await page.getByRole("link", { name: "Update" }).getAttribute("href"), "#/deploy/blog");

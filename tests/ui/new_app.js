@@ -48,7 +48,7 @@ CMD ["sh", "-c", "mkdir -p /www && echo \\"$GREETING\\" >/www/index.html && slee
 
 async function tryAgain() {
   await button("Try again").click();
-  await confirm("Try again");
+  await see(/^Deploying \S+ again$/, ".toast");
 }
 
 await logIn();

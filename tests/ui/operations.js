@@ -119,7 +119,7 @@ await test("the badge of a newer image leads to a plan with the new tag", async 
   await button("Show plan").click();
   await see(`+ image: ${image}:2`);
   await button("Deploy news").click();
-  await see(/Deploy of news (accepted|is done)/);
+  await see(/Deploy of news (has started|is done)/);
   assert.equal(JSON.parse(await lab("w 1 inspect news.app"))[0].image, `${image}:2`);
 });
 
@@ -135,7 +135,7 @@ await test("the badge of a moved tag leads to a plan that asks the registry", as
   await button("newer image: same tag").click();
   await button("Show plan").click();
   await button("Deploy moved").click();
-  await see(/Deploy of moved (accepted|is done)/);
+  await see(/Deploy of moved (has started|is done)/);
   assert.notEqual(await digest(), before);
   await lab("w 1 rm moved");
 });

@@ -132,7 +132,7 @@ await test("the cluster logs in to a registry, and out", async () => {
   const registry = `${PREFIX}.254:5000`;
   await auditTrouble("registries", "registry.list");
   await go("registries");
-  await see("logged in to no registry");
+  await see("No registry logins yet");
   await audit("registries-empty");
   await button("Log in to a registry").click();
   await field("Registry").fill(registry);

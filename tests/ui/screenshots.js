@@ -26,7 +26,7 @@ await see("3/3");
 await shot("app", 620);
 
 await go("deploy");
-await page.getByLabel("Stack name").fill("blog");
+await page.getByLabel("App name").fill("blog");
 await page.getByLabel("Compose file").fill(BLOG);
 await button("Show plan").click();
 await button("Deploy blog").waitFor();

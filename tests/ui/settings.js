@@ -112,7 +112,7 @@ await test("secrets: create, change from a file, remove; the service gets the ex
 services: {app: {image: "demo/busybox:1", pull_policy: never, command: sleep 100000, stop_grace_period: 1s, secrets: [api_key, own]}}
 secrets: {api_key: {external: true}, own: {file: ./compose.yaml}}')"`);
   await inTask("20c3b63c");
-  await row(/^vault_own.*defined by stack vault.*vault\.app/).waitFor();
+  await row(/^vault_own.*defined by app vault.*vault\.app/).waitFor();
   await audit("secrets");
   assert.equal(await button("Remove api_key").or(button("Change vault_own")).count(), 0);
 
@@ -151,7 +151,7 @@ await test("secrets: the key for sops is created and shown; a generated secret c
   await lab(`w 1 deploy -d -f "$(compose gen <<<'
 services: {app: {image: "demo/busybox:1", pull_policy: never, deploy: {replicas: 0}, secrets: [pass]}}
 secrets: {pass: {x-wherry: {generate: 32}}}')"`);
-  await row(/^gen_pass.*generated for stack gen.*Change/).waitFor();
+  await row(/^gen_pass.*generated for app gen.*Change/).waitFor();
   await audit("secrets-key");
   await button("Change gen_pass").click();
   await see("change it in the database first", "dialog");
@@ -234,7 +234,7 @@ await test("a viewer is offered no change, and a limited token sees only its own
   await go("secrets");
   await see("api_key");
   assert.doesNotMatch(await page.locator("main").textContent(), /vault|gen_|age1/);
-  await button("Create key for stack shop").waitFor();
+  await button("Create key for app shop").waitFor();
   assert.deepEqual(await changes(), ["Create key"]);
   await go("backups");
   await see("shop_data");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Buttons that change something. Each asks first, and shows a refusal in its dialog.
+// Buttons that change something. Each asks first, and shows a refusal in its dialog, unless it only repeats an attempt.
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { call, randomId, sleep } from "./api.js";
 import { cluster, may, update, useCall, useLoad, within } from "./cluster.js";
@@ -14,6 +14,45 @@ export function toast(text) {
   clearTimeout(toastTimer);
   toastTimer = setTimeout(() => update({ toast: "" }), 5000);
   update({ toast: text });
+}
+
+// What a dialog has done, by the first word of its title. Work that goes on after the call is in the present tense.
+const OUTCOMES = {
+  Activate: "Activated",
+  Add: "Added",
+  Back: "Backing",
+  Bring: "Bringing",
+  Change: "Changed",
+  Create: "Created",
+  Deploy: "Deploying",
+  Drain: "Draining",
+  Edit: "Saved",
+  Forget: "Forgot",
+  Give: "Gave",
+  Log: "Logged",
+  Move: "Moving",
+  Pause: "Paused",
+  Promote: "Promoted",
+  Publish: "Published",
+  Remove: "Removed",
+  Restart: "Restarting",
+  Restore: "Restoring",
+  Resume: "Resumed",
+  Revoke: "Revoked",
+  Roll: "Rolling",
+  Run: "Running",
+  Save: "Saved",
+  Scale: "Scaling",
+  Start: "Starting",
+  Stop: "Stopping",
+  Sync: "Syncing",
+  Undo: "Undoing",
+  Verify: "Verifying",
+};
+
+function outcomeOf(title) {
+  const [word, ...rest] = title.split(" ");
+  return Object.hasOwn(OUTCOMES, word) ? [OUTCOMES[word], ...rest].join(" ") : `${title}: requested`;
 }
 
 /** Closes the dialog that the clicked button is in. */
@@ -52,7 +91,8 @@ export const Info = ({ title, buttons, children }) => (
  *     ready      false while the form is incomplete
  *     missingOk  ERR_NOTFOUND counts as success
  *     progress   what to say during a long call
- *     result     `reply => content` to show afterwards; without content, a toast says that it was accepted
+ *     result     `reply => content` to show afterwards; without content, a toast says what happened
+ *     done       the text of that toast, where the title does not give it
  */
 export function Dialog({ label, subject, title = `${label} ${subject}`, verb, request, children, ...options }) {
   const { danger, typed, ready = true, missingOk, timeout, progress, result, before, after } = options;
@@ -85,7 +125,7 @@ export function Dialog({ label, subject, title = `${label} ${subject}`, verb, re
     if (content) setState({ outcome: content });
     else {
       dialog.current?.close();
-      toast(`${title}: accepted`);
+      toast(options.done ?? outcomeOf(title));
     }
     after?.(reply);
   }
@@ -119,7 +159,10 @@ export function Dialog({ label, subject, title = `${label} ${subject}`, verb, re
   );
 }
 
-/** A button that opens a Dialog, or the form `as`. It is not there for a token that may not call `verb`. */
+/**
+ * A button that opens a Dialog, or the form `as`. It is not there for a token that may not call `verb`.
+ * What the dialog loads follows the cluster. Its props stay as they were, so that the user confirms what was offered.
+ */
 export function Action({ as: Form = Dialog, disabled, primary, ...props }) {
   return (
     may(props.verb) && (
@@ -130,6 +173,26 @@ export function Action({ as: Form = Dialog, disabled, primary, ...props }) {
         onClick={() => update({ dialog: <Form key={randomId()} {...props} /> })}
       >
         {props.label}
+      </button>
+    )
+  );
+}
+
+/** A button that repeats a call which the user has already asked for, so it does not ask again. */
+export function Retry({ verb, request, title }) {
+  const [busy, setBusy] = useState(false);
+  async function retry() {
+    setBusy(true);
+    await call(verb, request).then(
+      () => toast(outcomeOf(title)),
+      (error) => toast(`${title}: ${error.message}`),
+    );
+    setBusy(false);
+  }
+  return (
+    may(verb) && (
+      <button class="primary" disabled={busy || !!cluster.lost} onClick={retry}>
+        Try again
       </button>
     )
   );
@@ -169,7 +232,7 @@ function RollbackDialog({ name, to = 0, children, ...props }) {
     ]);
     // A cluster that is not fully upgraded takes a stack's name for a service's.
     if (!isService && plain.error?.reason === "no_such_service")
-      plain.error.message = "Rolling back a stack requires version 0.12 on all nodes.";
+      plain.error.message = "Rolling back an app requires version 0.12 on all nodes.";
     return { plain, withData };
   }
   const loading = useLoad((known) => known ?? plans(), name);
@@ -310,6 +373,7 @@ export function ServiceActions({ name, services }) {
         subject={name}
         verb={one ? "service.act" : "stack.remove"}
         request={one ? { name, action: "remove" } : { name }}
+        done={`Removing ${name}`}
         before={() => haltOnFullDisks(services, true)}
         after={() => (location.hash = "#/stacks")}
       >

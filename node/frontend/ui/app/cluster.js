@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What every screen knows of the cluster. One long poll waits for its state to change; then everything shown is read again.
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { createContext } from "preact";
+import { useContext, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { call, dropToken, sleep, visible } from "./api.js";
 
 const WAIT_MS = 5000;
@@ -28,6 +29,9 @@ export function update(fields) {
   Object.assign(cluster, fields);
   cluster.onChange();
 }
+
+/** Preact skips elements that it has drawn before, such as a dialog's children. This tells their useLoad() of a change. */
+export const Reading = createContext();
 
 /** Only decides what is offered; the node checks every call. */
 export const may = (verb) => cluster.verbs.includes(verb);
@@ -121,6 +125,7 @@ export async function logIn(token) {
  */
 export function useLoad(load, key, every) {
   const [, redraw] = useState();
+  useContext(Reading);
   const ref = useRef(null);
   if (ref.current?.key !== key) ref.current = { key };
   const state = ref.current;

@@ -83,6 +83,7 @@ const TONES = {
     "scheduled",
     "stopped",
     "sleeping",
+    "no tasks",
     "ended",
     "canceled",
     "skipped",
@@ -104,8 +105,9 @@ export const tone = (state) => Object.keys(TONES).find((t) => TONES[t].includes(
 export const rank = (state) => Object.keys(TONES).indexOf(tone(state));
 
 /** A service that is out of order is never shown in a milder color, whatever it waits for. */
-export function serviceState({ condition, severity, sleeping, healthy }) {
+export function serviceState({ condition, severity, sleeping, healthy, replicas }) {
   if (severity === "broken" && tone(condition) !== "bad") return "broken";
+  if (condition === "running" && replicas === 0) return "no tasks";
   return condition === "running" && sleeping > 0 && sleeping === healthy ? "sleeping" : condition;
 }
 

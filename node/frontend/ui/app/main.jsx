@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The page: login, navigation, and the screen that the address names ("#/SCREEN/NAME/TAB").
-import { render } from "preact";
+import { cloneElement, render } from "preact";
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { cluster, may, update, useCall } from "./cluster.js";
+import { cluster, may, Reading, update, useCall } from "./cluster.js";
 import { Brand, Login, leave, linkInAddress, startLogin } from "./login.jsx";
 import { findScreen, sectionsOffered } from "./sections.jsx";
 import { Ago, Empty, Head, Icon, Outside, Problem, State } from "./widgets.jsx";
@@ -130,14 +130,16 @@ function Frame() {
         <Top health={level} />
         <Connection />
         <div class={cluster.lost ? "screen stale" : "screen"}>
-          {!name && <SectionTabs screen={screen} />}
+          {!screen?.unlisted && (!name || screen?.hasTabs) && <SectionTabs screen={screen} />}
           <Screen key={`${id}/${name}`} {...{ screen, name, tab, health }} />
         </div>
         <div class="toast" role="status">
           {cluster.toast && <p>{cluster.toast}</p>}
         </div>
         <Who />
-        {cluster.dialog}
+        <Reading.Provider value={cluster.lost ?? cluster.version}>
+          {cluster.dialog && cloneElement(cluster.dialog)}
+        </Reading.Provider>
       </main>
     </div>
   );

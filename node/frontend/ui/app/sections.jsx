@@ -20,12 +20,13 @@ const headed =
   );
 
 // A screen is its title, its view, and the API method that a token needs for it. Its address is "#/" and its `id`, by
-// default the title in lower case. `alias` is a second address, and only links lead to an `unlisted` screen.
+// default the title in lower case. `alias` is a second address, and only links lead to an `unlisted` screen. With
+// `hasTabs`, the rest of its address names a tab and not an object.
 const SECTIONS = {
   Overview: [["Overview", Overview, "cluster.health"]],
   Apps: [
     ["Apps", Stacks, "service.list", { id: "stacks", alias: "apps" }],
-    ["Domains", lazy("Ingress"), "ingress.list", { id: "ingress" }],
+    ["Domains", lazy("Ingress"), "ingress.list", { id: "ingress", hasTabs: true }],
     ["Git", lazy("Git"), "git.list"],
     ["New app", lazy("NewApp"), "compose.start", { id: "new", unlisted: true }],
     ["Deploy", lazy("Deploy"), "compose.start", { unlisted: true }],

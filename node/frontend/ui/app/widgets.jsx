@@ -55,13 +55,24 @@ export const Outside = ({ url, children }) =>
     <span>{children}</span>
   );
 
+const asWords = (parts) => parts?.map((part) => <span class="word">{part}</span>);
+
 /** A host name or URL, which wraps after a dot or slash rather than within a word. */
-export const Address = ({ text }) => text.match(/[^./]+[./]*|[./]+/g)?.map((part) => <span class="word">{part}</span>);
+export const Address = ({ text }) => asWords(text.match(/[^./]+[./]*|[./]+/g));
+
+/** The name of an image, which wraps after a slash or colon rather than within its version. */
+export const ImageName = ({ text }) => asWords(text.match(/[^/:@]+[/:@]*|[/:@]+/g));
 export const Empty = ({ children }) => <p class="empty">{children}</p>;
-export const Problem = ({ error }) =>
+export const Problem = ({ error, retry }) =>
   error && (
     <p class="notice bad" role="alert">
       <Words text={error.message} />
+      {retry && " "}
+      {retry && (
+        <button type="button" class="retry" onClick={retry}>
+          Try again
+        </button>
+      )}
     </p>
   );
 
@@ -164,11 +175,14 @@ export const Bar = ({ part, whole, kind = "" }) => (
   </span>
 );
 
+// Asking again would get the same answer. So it would for an error without a code, which is the page's own.
+const FINAL = [undefined, "ERR_DENIED", "ERR_INVALID", "ERR_NOTFOUND"];
+
 /** Calls its child with the data of a useLoad(), once there is some. */
-export function Loaded({ from: { data, error }, children }) {
+export function Loaded({ from: { data, error, reload }, children }) {
   return (
     <>
-      {!cluster.lost && <Problem error={error} />}
+      {!cluster.lost && <Problem error={error} retry={!FINAL.includes(error?.code) && reload} />}
       {data ? (
         children(data)
       ) : cluster.lost ? (
@@ -276,8 +290,12 @@ export const Diff = ({ lines }) =>
 export const Changes = ({ items }) =>
   items.map((item) => (
     <div>
-      {/* Beside a diff, the dash of an idle state would read as a removal. */}
-      {tone(item.action) === "idle" ? <span class="state idle">{item.action}</span> : <State is={item.action} />}{" "}
+      {/* Beside a diff, the dash of an idle state would read as a removal, and the arrow of a busy one as progress. */}
+      {["idle", "busy"].includes(tone(item.action)) ? (
+        <span class={`state ${tone(item.action)}`}>{item.action}</span>
+      ) : (
+        <State is={item.action} />
+      )}{" "}
       <b>{item.object}</b>
       {item.node && ` on ${item.node}`}
       {!(item.action === "create" && item.diff?.length) && <small>{item.detail}</small>}

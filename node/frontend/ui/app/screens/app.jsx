@@ -4,7 +4,7 @@ import { isJob, ServiceActions } from "../actions.jsx";
 import { may } from "../cluster.js";
 import { count, tone } from "../format.js";
 import { lazy } from "../lazy.jsx";
-import { Address, Ago, Card, Commit, Facts, Head, Outside, Tabs } from "../widgets.jsx";
+import { Address, Ago, Card, Commit, Facts, Head, ImageName, Outside, Tabs } from "../widgets.jsx";
 import { Egress } from "./egress.jsx";
 import { Events } from "./events.jsx";
 import { Issues, ofStack } from "./findings.jsx";
@@ -87,7 +87,7 @@ export function App({ name, tab, routes, health, stack: { services, state } }) {
             Tasks: <Ready services={services} />,
             Image: (
               <>
-                {one.image} <Newer services={services} />
+                <ImageName text={one.image} /> <Newer services={services} />
               </>
             ),
             Endpoints: addresses(one, routes),

@@ -112,7 +112,7 @@ function Jobs({ jobs, targets }) {
           kind="stacked"
           rows={rows}
           id={(job) => `${job.target} ${job.kind} ${job.name}`}
-          empty={filter ? `No backups match “${filter}”.` : "Your stacks have no volumes to back up."}
+          empty={filter ? `No backups match “${filter}”.` : "Your apps have no volumes to back up."}
           columns={[
             ["Item", (job) => <Item job={job} />],
             ["State", (job) => <State is={jobState(job)} />, "tight"],

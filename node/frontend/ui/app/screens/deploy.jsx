@@ -136,14 +136,14 @@ function Form({ name, first }) {
       {name && !first.text && !deployed && (
         <p class="notice busy">
           The Compose file for {name} is not available{first.problem && `: ${first.problem}`}. Deploy again from{" "}
-          <code>{first.project}</code>. A file that you paste here takes over the stack, without the variables, files and
+          <code>{first.project}</code>. A file that you paste here takes over the app, without the variables, files and
           builds that you do not add.
         </p>
       )}
       {stored && <Kept stored={stored} />}
       {isTaken && !busy && (
         <p class="notice warn">
-          A stack named {target} already exists, and this file would replace its Compose file. Choose another name, or{" "}
+          An app named {target} already exists, and this file would replace its Compose file. Choose another name, or{" "}
           <a href={`#/deploy/${target}`}>update {target}</a>.
         </p>
       )}
@@ -158,8 +158,8 @@ function Form({ name, first }) {
           <fieldset disabled={busy}>
             <div class="tools">
               <input
-                aria-label="Stack name"
-                placeholder="Stack name (if not set in the file)"
+                aria-label="App name"
+                placeholder="App name (if not set in the file)"
                 autocapitalize="off"
                 value={draft.stack}
                 readOnly={!!stored}
@@ -191,7 +191,7 @@ function Form({ name, first }) {
               key={shown}
               area={area}
               aria-label="Compose file"
-              placeholder={"Paste a Compose file or Kubernetes manifests,\nor drop the file or its directory here."}
+              placeholder={"Paste a Compose file or\nKubernetes manifests, or drop\nthe file or its directory here."}
               readOnly={!!busy}
               value={shownText}
               set={edit}
@@ -240,7 +240,7 @@ function Form({ name, first }) {
             <div>
               {option("pull", "Check registries for newer images")}
               {option("prune", "Remove services that are not in the file")}
-              {offered("adopt", "Take over a stack that was deployed from another location")}
+              {offered("adopt", "Take over an app that was deployed from another location")}
               {offered("keep_data", "Keep existing volume data")}
               {offered("yes", "Replace or delete the data listed in the plan")}
             </div>
@@ -299,7 +299,15 @@ export function Deploy({ name }) {
   const draft = useLoad((before) => before ?? loadDraft(name), "draft");
   return (
     <>
-      <Head title={name ? `Update ${name}` : "Deploy"} />
+      <Head
+        title={name ? `Update ${name}` : "Deploy"}
+        above={
+          <>
+            <a href="#/stacks">Apps</a>
+            <a href={name ? `#/stacks/${name}` : "#/new"}>{name || "New app"}</a>
+          </>
+        }
+      />
       <Loaded from={draft}>{(first) => <Form name={name} first={first} />}</Loaded>
     </>
   );

@@ -5,7 +5,7 @@ import { Card, Table } from "../widgets.jsx";
 
 function origin({ stack, role }) {
   if (role) return `An admin, for the ${role} role`;
-  return stack ? `An admin, for stack ${stack}` : "Its Compose file";
+  return stack ? `An admin, for app ${stack}` : "Its Compose file";
 }
 
 /** Shows nothing for a service that is under no rule. */

@@ -70,7 +70,7 @@ export function Events({ name, audit }) {
           options={[
             ["1", "Last hour"],
             ["24", "Last 24 hours"],
-            ["0", "All"],
+            ["0", "Any time"],
           ]}
         />
       </div>

@@ -107,7 +107,7 @@ const Previews = ({ source: { previews, waiting, settings } }) => (
       empty={
         settings.previews
           ? `Push a branch that matches ${settings.previews} to get a preview at BRANCH.${settings.preview_domain}.`
-          : `Previews are off.${may("git.set") ? " Select Edit to give each branch a stack of its own." : ""}`
+          : `Previews are off.${may("git.set") ? " Select Edit to give each branch an app of its own." : ""}`
       }
       columns={[
         [
@@ -204,7 +204,7 @@ function Source({ source }) {
           </Action>
         ) : (
           <Action verb="git.pause" label="Pause" subject={name} request={{ name }}>
-            Ignores new commits until you resume. The stack keeps running.
+            Ignores new commits until you resume. The app keeps running.
           </Action>
         )}
         <Action as={GitForm} verb="git.set" label="Edit" subject={name} title={`Edit ${name}`} old={source} />
@@ -215,9 +215,10 @@ function Source({ source }) {
           label="Remove"
           subject={name}
           request={{ name }}
+          done={`Stopped deploying ${name} from git`}
           after={() => (location.hash = "#/git")}
         >
-          Stops deploying from this repository. The stack keeps running, but its previews are deleted with their data.
+          Stops deploying from this repository. The app keeps running, but its previews are deleted with their data.
         </Action>
       </Head>
       {source.error && (
@@ -232,7 +233,7 @@ function Source({ source }) {
       ))}
       <Facts
         of={{
-          Stack: <StackLink name={name} />,
+          App: <StackLink name={name} />,
           Repository: <Address text={settings.url} />,
           [settings.tag ? `Tag (${settings.tag})` : "Branch"]: refOf(source),
           Directory: settings.dir,
@@ -272,7 +273,7 @@ function OneSource({ name }) {
 
 const COLUMNS = [
   [
-    "Stack",
+    "App",
     (s) => (
       <>
         <a class="name" href={`#/git/${s.name}`}>
@@ -318,7 +319,7 @@ function AllSources() {
                 empty={
                   filter
                     ? `No repositories match “${filter}”.`
-                    : `No stack is deployed from git.${may("git.add") ? " Add a repository with a Compose file, and every push deploys it." : ""}`
+                    : `No app is deployed from git.${may("git.add") ? " Add a repository with a Compose file, and every push deploys it." : ""}`
                 }
               />
             </Card>

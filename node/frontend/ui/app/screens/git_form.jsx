@@ -96,7 +96,7 @@ const Previews = ({ v, bind }) => (
     <Field
       label="Preview branches"
       placeholder="feature/*"
-      hint="Each branch that matches gets a stack of its own."
+      hint="Each branch that matches gets an app of its own."
       {...bind("previews")}
     />
     <Field
@@ -238,11 +238,11 @@ export function GitForm({ old, ...props }) {
   const { name } = request;
   return (
     <Dialog {...props} form label={old ? "Save" : "Add"} request={request} result={nextSteps}>
-      {!old && <Field label="Stack name" required {...bind("name")} />}
+      {!old && <Field label="App name" required {...bind("name")} />}
       {parts.repository}
       {parts.place}
       {!old?.stack.deployed && cluster.services.some((s) => s.stack === name) && (
-        <Check {...bind("adopt")}>Take over the existing stack {name}</Check>
+        <Check {...bind("adopt")}>Take over the existing app {name}</Check>
       )}
       <More title="Domain and port">{parts.site}</More>
       <Previews {...{ v, bind }} />

@@ -144,7 +144,7 @@ function TimeRange({ minutes, setMinutes, selected, select }) {
       <Choice label="Time range" value={selected ? "" : minutes} set={choose} options={[...PERIODS, ["", "Selected time"]]} />
       {selected && input("From", "since")}
       {selected && input("To", "until")}
-      {!selected && <small>Drag over a graph to zoom in and see the logs of that time.</small>}
+      {!selected && <small class="for-mouse">Drag over a graph to zoom in and see the logs of that time.</small>}
     </div>
   );
 }

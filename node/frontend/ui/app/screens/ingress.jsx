@@ -5,7 +5,7 @@ import { Action, Dialog } from "../actions.jsx";
 import { call } from "../api.js";
 import { askNodes, cluster, useCall, useLoad } from "../cluster.js";
 import { Field, useFields } from "../form.jsx";
-import { bytes, clock, count, matches, sum } from "../format.js";
+import { byName, bytes, clock, count, matches, sum } from "../format.js";
 import {
   Address,
   Card,
@@ -72,6 +72,7 @@ function CanaryButtons({ route, routes }) {
           label="Set weight"
           subject={`of ${service}`}
           title={`Split the traffic for ${route.host}`}
+          done={`Saved the weights of ${route.host}`}
           sharing={sharing}
         />
       </div>
@@ -99,55 +100,62 @@ const Target = ({ route: r }) => (
   </>
 );
 
-const Routes = () => (
-  <Card>
+const columnsFor = (routes) => [
+  [
+    "Address",
+    (r) => (
+      <>
+        <Outside url={r.url}>
+          <Address text={r.url} />
+        </Outside>
+        <small>
+          <Words text={r.problem} />
+        </small>
+      </>
+    ),
+  ],
+  ["Service", (r) => (isWebUi(r) ? "This web UI" : <Target route={r} />)],
+  ["State", (r) => <State is={stateOf(r)} />],
+  [
+    "Certificate",
+    (r) => (
+      <>
+        <span class="nowrap">{r.has_cluster_ca ? "the cluster’s CA" : r.certificate}</span>
+        <small>{r.certificate_state}</small>
+      </>
+    ),
+    "wide",
+  ],
+  ["", (r) => CanaryButtons({ route: r, routes }), "actions"],
+];
+
+function Routes() {
+  const [filter, setFilter] = useState("");
+  return (
     <Loaded from={useCall("ingress.list")}>
       {({ routes }) => (
-        <Table
-          kind="stacked"
-          rows={routes}
-          id={(_, i) => i}
-          empty={
-            <>
-              No ingress routes yet. See <code>wherry help ingress</code> to add one.
-            </>
-          }
-          columns={[
-            [
-              "Address",
-              (r) => (
-                <>
-                  <Outside url={r.url}>
-                    <Address text={r.url} />
-                  </Outside>
-                  <small>
-                    <Words text={r.problem} />
-                  </small>
-                </>
-              ),
-            ],
-            [
-              "Service",
-              (r) => (isWebUi(r) ? "This web UI" : <Target route={r} />),
-            ],
-            ["State", (r) => <State is={stateOf(r)} />],
-            [
-              "Certificate",
-              (r) => (
-                <>
-                  {r.has_cluster_ca ? "the cluster’s CA" : r.certificate}
-                  <small>{r.certificate_state}</small>
-                </>
-              ),
-              "wide",
-            ],
-            ["", (r) => CanaryButtons({ route: r, routes }), "actions"],
-          ]}
-        />
+        <>
+          {routes.length > 0 && (
+            <div class="tools">
+              <Filter label="Filter domains" value={filter} set={setFilter} />
+            </div>
+          )}
+          <Card>
+            <Table
+              kind="stacked"
+              rows={routes
+                .filter((r) => matches(filter, r.url, r.service, stateOf(r)))
+                .sort((a, b) => byName(a.host, b.host))}
+              id={(_, i) => i}
+              empty={filter ? `No domains match “${filter}”.` : "No domains yet. Add one on the Domains tab of an app."}
+              columns={columnsFor(routes)}
+            />
+          </Card>
+        </>
       )}
     </Loaded>
-  </Card>
-);
+  );
+}
 
 /** Adds each node's new requests to those read before, the newest first. */
 async function readOn({ cursors, requests } = { cursors: {}, requests: [] }) {
@@ -185,7 +193,11 @@ function Requests() {
               kind="stacked"
               rows={(held ?? requests).filter(wanted)}
               id={(_, i) => i}
-              empty={filter ? `No requests match “${filter}”.` : "No requests yet."}
+              empty={
+                answers.every((a) => a.error)
+                  ? "Cannot load the requests."
+                  : `No requests ${filter ? `match “${filter}”` : "yet"}.`
+              }
               columns={[
                 [
                   "Request",

@@ -16,7 +16,7 @@ const draw = ({ id, time, task, stream, parts }) => (
   <div key={id} class={stream}>
     <time title={time}>{(isToday(time) ? clock : moment)(new Date(time))}</time>{" "}
     <b class={`c${colourOf(task)}`} title={`revision ${task.revision || "unknown"} on ${task.node}`}>
-      {task.name}
+      <bdi dir="ltr">{task.name}</bdi>
     </b>{" "}
     <span>{parts.map(({ text, colour }) => (colour ? <span class={`c${colour}`}>{text}</span> : text))}</span>
   </div>
@@ -105,7 +105,7 @@ export function Logs({ name = "", node, ...given }) {
   });
   const asked = useSettled(typed);
   const search = JSON.parse(asked);
-  const { data, error } = useLoad(() => call("task.list", { name }), name);
+  const { data, error, reload } = useLoad(() => call("task.list", { name }), name);
   const history = useLoad(() => (withHistory ? askHistory(name, node) : []), `${name} ${node} ${withHistory}`, HISTORY_MS);
   const fits = (t) =>
     (!node || t.node === node) &&
@@ -175,7 +175,7 @@ export function Logs({ name = "", node, ...given }) {
       </div>
       {!cluster.lost && (
         <>
-          <Problem error={error} />
+          <Problem error={error} retry={reload} />
           <Missing answers={[...missing.values()]} what="logs" />
         </>
       )}
@@ -199,7 +199,7 @@ export function Logs({ name = "", node, ...given }) {
         onScroll={onScroll}
       >
         {lines.map((line) => (line.drawn ??= draw(line)))}
-        {!lines.length && <Empty>{loading ? "Loading…" : nothing}</Empty>}
+        {!lines.length && <Empty>{loading ? "Loading…" : error ? "Cannot load the logs." : nothing}</Empty>}
       </div>
     </>
   );

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A new app on its way to a link that works. The node reports all of it, so the page can be reloaded.
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { Action } from "../actions.jsx";
+import { Action, Retry } from "../actions.jsx";
 import { call } from "../api.js";
 import { cluster, useCall, useLoad } from "../cluster.js";
 import { serviceState, tone } from "../format.js";
@@ -60,9 +60,7 @@ function GitDeploy({ source }) {
         <Notices of={stack.warnings} />
         {error && (
           <div class="tools">
-            <Action primary verb="git.sync" label="Try again" title={`Deploy ${name} again`} request={{ name }}>
-              Looks for a new commit now, and deploys it.
-            </Action>
+            <Retry verb="git.sync" title={`Deploy ${name} again`} request={{ name }} />
             <Action as={GitForm} verb="git.set" label="Change settings" title={`Edit ${name}`} old={source} />
           </div>
         )}

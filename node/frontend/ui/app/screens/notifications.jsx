@@ -62,7 +62,7 @@ function NotifierForm({ old, ...props }) {
       {!old && <Field label="Name (optional)" placeholder={v.kind} {...bind("name")} />}
       <More>
         {v.kind === "mail" && <Field label="Sender" {...bind("from")} />}
-        <Field label="Stacks" hint="Leave it empty to report on the whole cluster." {...bind("stacks")} />
+        <Field label="Apps" hint="Leave it empty to report on the whole cluster." {...bind("stacks")} />
         <Field
           label="Seconds before a problem is reported"
           type="number"

@@ -12,7 +12,6 @@ import { DeployLog } from "./deploy_log.jsx";
 import { Why } from "./service.jsx";
 import { Ready } from "./service_table.jsx";
 
-const POLL_MS = 1000; // a dialog is not drawn again when the cluster changes
 const OF_TASKS = ["place", "replace", "move", "stop", "wait"];
 const CHANGES = ["create", "update", "scale", "remove", "convert", "resize"];
 const OF_SURVIVAL = ["survives", "at-risk", "unchecked", "advice"];
@@ -98,12 +97,12 @@ function verdictOf({ outcome, undone } = {}) {
   if (outcome === "done") return ["good", "is done."];
   if (outcome === "failed") return ["bad", undone ? "has failed, and was rolled back." : "has failed."];
   if (outcome === "replaced") return ["warn", "was replaced by a later one."];
-  return ["busy", "accepted. The rollout continues if you close this page."];
+  return ["busy", "has started. It continues if you close this page."];
 }
 
 /** What becomes of the deploy of `stack` that the node has just accepted. */
 export function Rollout({ stack }) {
-  const { deploy, next, needsButton } = useLoad((known) => follow(stack, known), stack, POLL_MS).data ?? {};
+  const { deploy, next, needsButton } = useLoad((known) => follow(stack, known), stack).data ?? {};
   const services = cluster.services.filter((s) => s.stack === stack);
   const [kind, verdict] = verdictOf(deploy);
   const hasFailed = deploy?.outcome === "failed";
@@ -126,7 +125,7 @@ export function Rollout({ stack }) {
             "Service",
             (s) => (
               <>
-                <Name of={s.name} />
+                <Name of={s.name}>{s.name.slice(stack.length + 1)}</Name>
                 {!hasTrouble && <small>{s.problem || s.message}</small>}
               </>
             ),

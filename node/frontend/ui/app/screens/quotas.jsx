@@ -20,7 +20,7 @@ function Quota({ kind, name, limits, declared, nodes, excess }) {
       {excess && <p class="notice warn">Over the quota: {excess}</p>}
       <Facts
         of={{
-          Quota: kind === "token" ? `shared by the stacks of token ${name}` : `stack ${name}`,
+          Quota: kind === "token" ? `shared by the apps of token ${name}` : `app ${name}`,
           Memory: limits.memory_bytes && (
             <>
               <Amount part={used} whole={limits.memory_bytes} text={bytes} what="used" />

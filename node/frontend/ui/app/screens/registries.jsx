@@ -67,7 +67,7 @@ export const Registries = () => (
           <Table
             kind="stacked"
             rows={registries}
-            empty="The cluster is logged in to no registry. Public images need no login."
+            empty="No registry logins yet. Log in to use private images."
             columns={[
               [
                 "Registry",

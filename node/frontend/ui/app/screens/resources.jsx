@@ -41,7 +41,11 @@ function OnNodes({ noun, title, rowsOf, use, buttons, columns = [] }) {
               kind="stacked"
               rows={rows}
               id={(row) => row.digest ?? `${row.node} ${row.name}`}
-              empty={filter ? `No ${noun}s match “${filter}”.` : `No ${noun}s.`}
+              empty={
+                answers.every((a) => a.error)
+                  ? `Cannot load the ${noun}s. Select Refresh to try again.`
+                  : `No ${noun}s${filter && ` match “${filter}”`}.`
+              }
               columns={[
                 [
                   title,
@@ -127,7 +131,7 @@ function AllVolumes() {
       }
       columns={
         targets.length
-          ? [["Last backup", (row) => <LastBackup jobs={jobs.filter((job) => isBackupOf(job, row))} />, "line"]]
+          ? [["Last backup", (row) => <LastBackup jobs={jobs.filter((job) => isBackupOf(job, row))} />, "line labeled"]]
           : []
       }
     />

@@ -95,7 +95,7 @@ const COLUMNS = [
       <>
         <b>{s.name}</b> {s.state === "due" && <State is="lost" />}
         <small>
-          {s.stack ? `${s.generated ? "generated for" : "defined by"} stack ${s.stack}` : "standalone"}
+          {s.stack ? `${s.generated ? "generated for" : "defined by"} app ${s.stack}` : "standalone"}
           {s.state === "due" && ` · The restore did not bring its value back. ${s.stack ? "Deploy" : "Set it"} again.`}
         </small>
       </>
@@ -116,7 +116,7 @@ function SopsKeys({ keys }) {
   const current = keys.filter((key) => key.state === "current");
   const scopes = cluster.session.stacks.length ? cluster.session.stacks : [""];
   const missing = scopes.filter((stack) => !current.some((key) => key.stack === stack));
-  const ownerOf = (stack) => (stack ? `stack ${stack}` : "the cluster");
+  const ownerOf = (stack) => (stack ? `app ${stack}` : "the cluster");
   return (
     <Card title="Secrets in git">
       <div class="pad">
@@ -145,6 +145,7 @@ function SopsKeys({ keys }) {
 }
 
 export function Secrets() {
+  const ageKeys = useCall("age.list");
   const [filter, setFilter] = useState("");
   return (
     <>
@@ -173,10 +174,10 @@ export function Secrets() {
                 }
               />
             </Card>
+            <Loaded from={ageKeys}>{({ keys }) => <SopsKeys keys={keys} />}</Loaded>
           </>
         )}
       </Loaded>
-      <Loaded from={useCall("age.list")}>{({ keys }) => <SopsKeys keys={keys} />}</Loaded>
     </>
   );
 }

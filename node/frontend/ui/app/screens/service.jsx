@@ -183,6 +183,7 @@ export function Settings({ name }) {
       <Loaded from={useCall("service.history", { name })}>
         {({ revisions }) => (
           <Table
+            kind="stacked"
             rows={revisions.at(-1).settings}
             id={(_, i) => i}
             columns={[

@@ -4,7 +4,7 @@ import { isJob } from "../actions.jsx";
 import { call } from "../api.js";
 import { cluster, may, useLoad } from "../cluster.js";
 import { serviceState, sum } from "../format.js";
-import { Address, Bar, Name, Outside, State, Table } from "../widgets.jsx";
+import { Address, Bar, ImageName, Name, Outside, State, Table } from "../widgets.jsx";
 import { Newer } from "./newer.jsx";
 
 export function Ready({ services }) {
@@ -69,7 +69,7 @@ export const ServiceTable = ({ services, routes }) => (
       ],
       ["State", (s) => <State is={serviceState(s)} />],
       ["Tasks", (s) => <Ready services={[s]} />],
-      ["Image", (s) => <Address text={s.image} />, "wide"],
+      ["Image", (s) => <ImageName text={s.image} />, "wide"],
       ["Endpoints", (s) => addresses(s, routes), "wide"],
     ]}
   />

@@ -3,7 +3,7 @@
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { Action } from "../actions.jsx";
 import { cluster, may, useCall } from "../cluster.js";
-import { count, matches, rank, taskState } from "../format.js";
+import { byName, count, matches, rank, taskState } from "../format.js";
 import {
   Ago,
   Card,
@@ -13,6 +13,7 @@ import {
   Filter,
   Head,
   Headings,
+  ImageName,
   Loaded,
   Name,
   NodeLink,
@@ -40,7 +41,11 @@ const COLUMNS = [
     "Task",
     (t) => (
       <>
-        <Name of={t.name} />
+        <div class="tail" title={t.name}>
+          <bdi dir="ltr">
+            <Name of={t.name} />
+          </bdi>
+        </div>
         <small title={t.summary}>{t.summary || t.move_reason || t.image}</small>
       </>
     ),
@@ -86,7 +91,7 @@ export function Tasks({ name, node }) {
     () =>
       (list.data?.tasks ?? [])
         .filter((t) => (!node || t.node === node) && matches(filter, t.name, t.node, taskState(t), t.image, t.summary))
-        .sort((a, b) => rank(taskState(a)) - rank(taskState(b))),
+        .sort((a, b) => rank(taskState(a)) - rank(taskState(b)) || byName(a.name, b.name)),
     [list.data, filter],
   );
   return (
@@ -101,7 +106,7 @@ export function Tasks({ name, node }) {
             {rows.length ? (
               <Rows rows={rows} />
             ) : (
-              <Empty>{filter ? `No tasks match “${filter}”.` : "No tasks."}</Empty>
+              <Empty>{filter ? `No tasks match “${filter}”.` : "No tasks. Each container of an app shows up here."}</Empty>
             )}
           </Card>
         </>
@@ -141,7 +146,7 @@ export function OneTask({ name, tab, service }) {
             <Facts
               of={{
                 Node: task.node && <NodeLink name={task.node} />,
-                Image: task.image,
+                Image: <ImageName text={task.image} />,
                 Addresses: task.addresses.join(", "),
                 Revision: task.revision,
                 Restarts: String(task.restarts),

@@ -31,7 +31,7 @@ function TokenForm(props) {
 const titleOf = (token) => token.name || `${token.id}`;
 
 const COLUMNS = [
-  ["Token", (t) => <b>{titleOf(t)}</b>, "quarter"],
+  ["Token", (t) => <b>{t.name || `Token ${t.id}`}</b>, "quarter"],
   ["Rights", (t) => <Rights {...t} role={t.kind === "join" ? "adds nodes" : t.role} />, "line quarter"],
   [
     "Created",

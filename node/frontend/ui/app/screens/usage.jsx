@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // What each stack uses on all nodes, beside its quota.
+import { useState } from "preact/hooks";
 import { call } from "../api.js";
 import { useLoad } from "../cluster.js";
-import { bytes } from "../format.js";
-import { Ago, Bar, Card, Head, Loaded, Missing, Name, Table } from "../widgets.jsx";
+import { byName, bytes, matches } from "../format.js";
+import { Ago, Bar, Card, Filter, Head, Loaded, Missing, Name, Table } from "../widgets.jsx";
 
 const EVERY_MS = 15000;
 const cpus = (milli) => `${+(milli / 1000).toFixed(2)}`;
 
 function Amount({ used = 0, quota, units = bytes }) {
-  if (!quota) return units(used);
+  if (!quota) return <span class="nowrap">{units(used)}</span>;
   return (
     <div class="gauge">
       {units(used)} <span class="wide">of {units(quota)}</span>
@@ -54,7 +55,10 @@ const COLUMNS = [
   ],
 ];
 
+const byMemory = (a, b) => (b.memory_bytes ?? 0) - (a.memory_bytes ?? 0) || byName(a.name, b.name);
+
 export function Usage() {
+  const [filter, setFilter] = useState("");
   const usage = useLoad(() => call("stack.usage"), "usage", EVERY_MS);
   return (
     <>
@@ -63,8 +67,17 @@ export function Usage() {
         {({ stacks = [], tokens = [], nodes = [] }) => (
           <>
             <Missing what="usage" answers={nodes.map((n) => ({ node: n.name, error: n.error && { message: n.error } }))} />
+            {stacks.length > 0 && (
+              <div class="tools">
+                <Filter label="Filter apps" value={filter} set={setFilter} />
+              </div>
+            )}
             <Card>
-              <Table rows={stacks} empty="No stacks yet." columns={[["Stack", (u) => <Name of={u.name} />], ...COLUMNS]} />
+              <Table
+                rows={stacks.filter((u) => matches(filter, u.name)).sort(byMemory)}
+                empty={filter ? `No apps match “${filter}”.` : "No apps yet. What each one uses shows up here."}
+                columns={[["App", (u) => <Name of={u.name} />], ...COLUMNS]}
+              />
             </Card>
             {tokens.length > 0 && (
               <Card title="Quotas of tokens">
