@@ -1,6 +1,6 @@
 # Benchmarks: numbers, never a test that a slow machine fails. docs/project/benchmarks.md lists the targets.
 
-.PHONY: bench bench-apply bench-runtime bench-peers bench-ingress bench-wear bench-state bench-members bench-swarm bench-scheduler bench-cluster bench-commit bench-snapshot bench-rules bench-network
+.PHONY: bench bench-apply bench-runtime bench-peers bench-ingress bench-proxies bench-wear bench-state bench-members bench-swarm bench-scheduler bench-cluster bench-commit bench-snapshot bench-rules bench-network
 
 $(O)/tests/%_bench: $(O)/tests/%_bench.o $(TEST_LIB)
 	$(call say,LD $@)
@@ -40,6 +40,11 @@ bench-ingress: deps
 	$(call install,wrk socat)
 	$(MAKE) all
 	tests/bench/ingress.sh
+
+bench-proxies: deps
+	$(call install,wrk socat)
+	$(MAKE) all
+	tests/bench/proxies.sh
 
 bench-apply: $(O)/tests/bench/apply_bench
 	$<

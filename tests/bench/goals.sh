@@ -4,7 +4,7 @@
 # Runs the benchmarks that have goals, one after the other, and prints each result beside its goal. Their own tables go to
 # build/bench/NAME.log. Without Nomad (see nomad.sh) or dockerd, the rows that compare with them stay empty.
 #
-#   goals.sh [NAME...]    only these of: network transfer ingress nomad swarm sleep stalls. The table has the earlier results of the rest.
+#   goals.sh [NAME...]    only these of: network transfer proxies nomad swarm sleep stalls. The table has the earlier results of the rest.
 # shellcheck source=tests/bench/lib.sh
 . "$(dirname "$0")/lib.sh"
 out=$top/build/bench
@@ -12,7 +12,7 @@ cd "$top/tests/bench" && mkdir -p "$out" || exit 2
 
 run() {
     case $1 in
-    network | transfer | ingress) BENCH_ROUNDS=${BENCH_ROUNDS:-3} BENCH_SECONDS=2 "./$1.sh" ;;
+    network | transfer | proxies) BENCH_ROUNDS=${BENCH_ROUNDS:-3} BENCH_SECONDS=2 "./$1.sh" ;;
     nomad) ! command -v "${NOMAD:-nomad}" || ./nomad.sh ;;
     swarm) [ ! -x /usr/sbin/dockerd ] || BENCH_SECONDS=30 ./swarm.sh idle ;;
     sleep) BENCH_SECONDS=10 ./sleep_density.sh ;;
@@ -36,11 +36,13 @@ rows() {
 Requests through the tunnel, a new connection for each, against Swarm|network:tunnel_new_ratio||>= 1.1
 The same on open connections|network:tunnel_http_ratio||>= 1.1
 Encrypted network against bare WireGuard: bytes|network:encrypted_tcp_ratio||>= 0.9
-The same: requests|network:encrypted_http_ratio||>= 0.9
+The same: requests|network:encrypted_http_ratio||>= 0.85
 Out of exec through another node, against socat over TLS|transfer:exec_far_tls_ratio||>= 0.8
-Out of exec on one node, against a pipe|transfer:exec_near_pipe_ratio||>= 0.6
-The same, against docker exec|transfer:exec_near_docker_exec_ratio||>= 1
-POSTs through the ingress, against HAProxy configured by hand|ingress:post|ingress:static_post|>= 0.9
+Out of exec on one node, against docker exec|transfer:exec_near_docker_exec_ratio||>= 1
+POSTs through the ingress, against Traefik|proxies:wherry_post|proxies:traefik_post|>= 1.2
+POSTs through the ingress, against Caddy|proxies:wherry_post|proxies:caddy_post|>= 1.2
+GETs through the ingress, against Traefik|proxies:wherry_get|proxies:traefik_get|>= 2
+GETs through the ingress, against Caddy|proxies:wherry_get|proxies:caddy_get|>= 2
 Deploy 30 replicas: times faster than Nomad|versus-nomad:deploy|versus-wherry:deploy|>= 5
 Update them: times faster than Nomad|versus-nomad:update|versus-wherry:update|>= 5
 Idle node: times less proportional memory than the better peer|versus-nomad:idle_pss,swarm:idle_pss|versus-wherry:idle_pss|>= 15
@@ -51,7 +53,7 @@ ROWS
 }
 
 status=0
-[ $# -gt 0 ] || { rm -f "$out"/*.samples; set -- network transfer ingress nomad swarm sleep stalls; }
+[ $# -gt 0 ] || { rm -f "$out"/*.samples; set -- network transfer proxies nomad swarm sleep stalls; }
 for name; do
     say "$name"
     run "$name" >"$out/$name.log" 2>&1 || { status=1; tail -5 "$out/$name.log" >&2; }

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The ingress beside HAProxy with a static configuration: "bare" only forwards, "static" also chooses
 # by host, sets the same headers, retries and logs, and "closing" also gives each request a new
-# connection to the task, as the ingress does for a POST. All run on one member, in front of the same nginx,
+# connection to the task, as the ingress does for a POST to a quiet site. All run on one member, in front of the same nginx,
 # and take turns. The site is a host with one route, which is the cheapest case.
 # Also: what an idle member takes with and without a site.
 . "$(dirname "$0")/../e2e/lib.sh"
@@ -23,7 +23,7 @@ sample rss $(($(memory_sum Rss "$(daemon_pid 1)" "$ours") - rss))
 sample pss $(($(memory_sum Pss "$(daemon_pid 1)" "$ours") - pss))
 
 pem=$(echo "$LAB_RUN"/1/ingress/*.pem)
-task=$(tell_proxy 1 "show servers state" | awk '$2 == "r0" && $4 != "relay" {print $5; exit}')
+task=$(tell_proxy 1 "show servers state" | awk '$2 == "r0" && $4 ~ /:/ {print $5; exit}')
 cat >"$LAB_RUN/bare.cfg" <<CONFIG
 global
     maxconn 1000

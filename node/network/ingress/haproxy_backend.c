@@ -249,8 +249,7 @@ void haproxy_put_backend(const struct route *route, size_t number, bool jailed,
     buf_printf(out, "backend r%zu\n%s", number, str_or_empty(rules.data));
     if (spec && spec->rules.rate_limit)
         buf_puts(out, "    stick-table type ipv6 size 100k expire 2m store http_req_rate(1m)\n");
-    haproxy_relay_put_choice(spec, number, http2, out);
-    haproxy_relay_put_server(jailed, out);
+    haproxy_relay_put_choice(spec, number, http2, jailed, out);
     for (size_t i = 0; i < n; i++)
         buf_printf(out, "    server %s %s weight 0\n", servers[i].name, servers[i].line);
     if (!http2) {

@@ -239,7 +239,6 @@ static void put_frontend(const struct routes *routes, const struct haproxy_machi
     put_clients(settings, scheme, out);
     put_forwarded_host(settings->trust_n > 0, secure, out);
     buf_printf(out,
-               "    http-request disable-l7-retry unless { method GET HEAD OPTIONS }\n"
                "    http-request allow if !{ path_beg /.well-known/ }"
                " { req.fhdr(host),capture-req(2),map(%s.map),capture-req(0) -m found }\n",
                scheme);

@@ -6,6 +6,9 @@
 
 enum {
     CONNECT_ATTEMPTS_MS = 10000, /* more than all attempts of a backend tN can take */
+    BUSY_PER_SECOND = 20,
+    DIRECT_BODY_MAX = 8192, /* half of the smallest buffer */
+    DIRECT_PAUSE_S = 60,
 };
 
 /* The fourth field of a server's name is the task's id. The relay has none, and is not tracked. */
@@ -40,6 +43,7 @@ void haproxy_relay_put_frontend(const struct haproxy_machine *machine, struct bu
                "    http-after-response set-header wherry-task %%s\n"
                "    http-after-response set-header wherry-task %%s" HAPROXY_RELAY_FAILED
                " if { status 502 } { res.body -m beg '" HAPROXY_BAD_GATEWAY "' }\n"
+               "    http-request deny deny_status 502 unless { fc_pp_unique_id -m len 1: }\n"
                "    use_backend %%[fc_pp_unique_id,map(relay.map)]\n",
                machine->uid, track_streams, grpc_error_ends);
 }
@@ -73,18 +77,44 @@ void haproxy_relay_put_timeout(const struct route_spec *spec, const char *condit
                    spec->rules.timeout_ms + CONNECT_ATTEMPTS_MS, condition);
 }
 
-void haproxy_relay_put_choice(const struct route_spec *spec, size_t number, bool http2,
+/* The hash of "0" leads to the server with id 1, and that of "1" to id 2. It is computed at the
+ * retry, when txn.sent says whether a connection was established. The body is there already, so the
+ * wait is for the frame that ends it in HTTP/2, without which HAProxy does not retry. */
+static void put_direct(size_t number, struct buf *out)
+{
+    buf_printf(out,
+               "    http-request set-var(txn.direct) bool(1) if !safe { be_sess_rate ge %d }"
+               " { req.body_len le %d } !{ date,sub(proc.p%zu) lt 0 }\n"
+               "    http-request wait-for-body time 20s if direct\n"
+               "    tcp-response content set-var(txn.sent) str(1) if direct"
+               " !{ srv_id 2 } { srv_name,set-var(txn.task) -m found }\n"
+               "    tcp-response content set-var(proc.p%zu) date(%d) if { srv_id 2 }\n"
+               "    balance hash var(txn.sent,0)\n"
+               "    hash-type consistent\n",
+               BUSY_PER_SECOND, DIRECT_BODY_MAX, number, number, DIRECT_PAUSE_S);
+}
+
+static bool has_direct(const struct route_spec *spec, bool http2)
+{
+    return !http2 && !(spec && *str_or_empty(spec->rules.sticky));
+}
+
+void haproxy_relay_put_choice(const struct route_spec *spec, size_t number, bool http2, bool jailed,
                               struct buf *out)
 {
     /* HAProxy cannot repeat a request whose body it has not buffered. */
     buf_puts(out, "    retries 1\n"
                   "    acl safe method GET HEAD OPTIONS\n"
+                  "    acl direct var(txn.direct) -m found\n"
                   "    acl body req.hdr_val(content-length) gt 0\n"
                   "    acl body req.hdr(transfer-encoding) -m found\n");
     buf_printf(out, "    acl grpc %s\n",
                http2 ? "req.hdr(content-type),field(1,+;) -m str application/grpc"
                      : "always_false");
-    haproxy_relay_put_timeout(spec, " if !safe !grpc", out);
+    if (has_direct(spec, http2))
+        put_direct(number, out);
+    buf_puts(out, "    http-request disable-l7-retry unless safe || direct\n");
+    haproxy_relay_put_timeout(spec, " if !safe !grpc !direct", out);
     if (spec && *str_or_empty(spec->rules.sticky)) {
         /* Only tN can set the cookie. So a first visit starts at the relay, and may return there.
          */
@@ -100,8 +130,12 @@ void haproxy_relay_put_choice(const struct route_spec *spec, size_t number, bool
     } else {
         buf_puts(out, "    retry-on conn-failure empty-response\n");
         put_turn('r', number, "safe !body", out);
-        put_turn('r', number, "grpc", out);
+        put_turn('r', number, http2 ? "grpc" : "direct", out);
     }
+    haproxy_relay_put_server(jailed, out);
+    if (has_direct(spec, http2))
+        buf_printf(out, "    server " HAPROXY_RELAY_REFUSAL " unix@%s/relay id 2 send-proxy-v2\n",
+                   jailed ? "" : "jail");
 }
 
 void haproxy_relay_put_server(bool jailed, struct buf *out)

@@ -18,6 +18,13 @@
  * to the relay; the first attempt goes to the task whose "turn" it is in a weighted round robin,
  * which turns.map lists. tN balances by weight, and tries another task only if it cannot connect.
  *
+ * That costs two new connections. So while a route is busy, and its pooled connections are too
+ * young for a task to close them, a small POST goes "direct" like a GET. It is retried too, because
+ * only that keeps HAProxy from closing the client's connection. But once it may have reached a
+ * task, its retry goes to the server "refusal", which is the relay without the name of a route, and
+ * answers 502. Its task may be one that closes connections unannounced, so the route's POSTs then
+ * take the relay for a minute.
+ *
  * With "prefer: site", tasks at other sites (locations of nodes) are backups. They have no turns,
  * and weight 1 in tN, whose first attempt then goes by turns too. So only a failed connection leads
  * to them. A sticky route's backups have weight 0 instead, because HAProxy sets no cookie after
@@ -38,6 +45,9 @@
 /* The name of the relay among the servers of a backend rN. */
 #define HAPROXY_RELAY "relay"
 
+/* The name of the server by which a backend rN has the relay answer with 502. */
+#define HAPROXY_RELAY_REFUSAL "refusal"
+
 /* The suffix that HAProxy's variable txn.task (the task that got the request) gets if the relay
  * itself has answered with 502. */
 #define HAPROXY_RELAY_FAILED ":failed"
@@ -49,10 +59,11 @@ void haproxy_relay_put_sender(struct buf *out);
  * each connection to a task that carries a websocket or server-sent events. */
 void haproxy_relay_put_frontend(const struct haproxy_machine *machine, struct buf *out);
 
-/* Append the lines of backend r@number that choose between a task and the relay. @spec is NULL for
- * a spare backend, which is kept ready for a later route. @http2 says whether the route's tasks may
- * speak HTTP/2. */
-void haproxy_relay_put_choice(const struct route_spec *spec, size_t number, bool http2,
+/* Append the lines of backend r@number that choose between a task and the relay, and its servers
+ * that are not tasks. @spec is NULL for a spare backend, which is kept ready for a later route.
+ * @http2 says whether the route's tasks may speak HTTP/2. @jailed is as for
+ * haproxy_relay_put_server(). */
+void haproxy_relay_put_choice(const struct route_spec *spec, size_t number, bool http2, bool jailed,
                               struct buf *out);
 
 /* Append the line of backend t@number that picks the first task, if turns.map has turns for it. */

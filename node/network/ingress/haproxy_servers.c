@@ -42,7 +42,8 @@ static size_t read_present(char *text, struct present **ret)
                                               .address = f[ADDRESS],
                                               .enabled = atoi(f[ADMIN_STATE]) == 0,
                                               .weight = atoi(f[WEIGHT]),
-                                              .wanted = str_equal(f[NAME], HAPROXY_RELAY)};
+                                              .wanted = str_equal(f[NAME], HAPROXY_RELAY) ||
+                                                        str_equal(f[NAME], HAPROXY_RELAY_REFUSAL)};
     }
     return n;
 }

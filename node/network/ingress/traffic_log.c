@@ -23,7 +23,7 @@ static const char *explain(const char *path, const char *state, const char *serv
         return "the request is malformed, or its URL and headers " TOO_LARGE;
     if (str_starts(state, "PH"))
         return "the response is malformed, " BAD_HEADERS;
-    if (str_ends(server, HAPROXY_RELAY_FAILED))
+    if (str_ends(server, HAPROXY_RELAY_FAILED) || str_starts(server, HAPROXY_RELAY_REFUSAL "="))
         return "the task sent no valid response, " BAD_HEADERS;
     return NULL;
 }
@@ -65,8 +65,9 @@ static void add_request(char *line, struct ingress_log_reply *reply)
     int64_t seconds = strtoll(f[LOGGED_TIME], &dot, 10);
     if (*dot != '.' || seconds <= 0 || seconds > UINT32_MAX)
         return;
-    if (str_starts(f[LOGGED_SERVER], HAPROXY_RELAY "=")) /* followed by the task, or by "-" */
-        f[LOGGED_SERVER] += strlen(HAPROXY_RELAY "=");
+    if (str_starts(f[LOGGED_SERVER], HAPROXY_RELAY "=") ||
+        str_starts(f[LOGGED_SERVER], HAPROXY_RELAY_REFUSAL "="))
+        f[LOGGED_SERVER] = strchr(f[LOGGED_SERVER], '=') + 1; /* the task, or "-" */
     if (str_equal(f[LOGGED_SERVER], none))
         f[LOGGED_SERVER]++;
     f[LOGGED_SERVER][strcspn(f[LOGGED_SERVER], ":<=")] = '\0'; /* or "<NOSRV>" */

@@ -63,6 +63,35 @@ for version in http1.1 http2; do
         done
     done
 done
+# On a busy site, a POST takes a connection from the pool. A slow machine may need several attempts to make it busy.
+refusals() { tell_proxy 1 "show stat" | awk -F, '$2 == "refusal" {n += $8} END {print n + 0}'; }
+backend=$(tell_proxy 1 "show map routes.map" | awk '$2 == "shop.test/" {sub(/\|.*/, "", $3); print $3}')
+end_pause() { tell_proxy 1 "experimental-mode on; set var proc.p${backend#r} int(0)" >/dev/null; }
+fails_when_busy() { # fails_when_busy PATH COMMAND...: the command is given the path, and checks the result
+    local before attempt
+    before=$(refusals)
+    end_pause
+    for attempt in $(seq 10); do
+        "${@:2}" "$1-$attempt" || return 1
+        [ "$(refusals)" = "$before" ] || return 0
+    done
+    echo "no POST took a pooled connection"
+    return 1
+}
+after_many() { fails 1 shop.test "$2" 100 "--$1" -d pay=1; }
+for version in http1.1 http2; do
+    for how in die reset; do
+        test_case "a POST by $version to a busy site that gets no response ($how) runs once" fails_when_busy "/$how/busy-$version" after_many $version
+    done
+done
+fails_unpooled() { before=$(refusals) && after_many http2 /die/paused && equal "$(refusals)" "$before"; }
+test_case "after such a failure, POSTs get new connections" fails_unpooled
+# HAProxy 2.6 answers 500 then.
+after_hint() { end_pause && ask 1 "https://shop.test/ok[1-100]" >/dev/null && shows "^50[02]$" ask 1 -w '\n%{http_code}\n' -d pay=1 "--$1" https://shop.test/{ok,"hint/$1"} && soon ran 1 "/hint/$1"; }
+for version in http1.1 http2; do test_case "so does one by $version that gets only an early hint" after_hint $version; done
+ends_late() { ask 1 "https://shop.test/ok[1-100]" >/dev/null && outputs 502 python3 "$top/tests/e2e/lib/ingress/late_end.py" "$PREFIX.1" shop.test "$1" && soon ran 1 "$1"; }
+test_case "so does one whose end comes in a frame of its own" fails_when_busy /die/late ends_late
+test_case "a GET to a busy site that gets no response runs twice" fails 2 shop.test /die/busy 100
 test_case "a GET with a body runs once" fails 1 shop.test /die/body 3 -X GET -d query
 test_case "a GET without a sticky cookie runs twice" fails 2 sticky.test /die/new 0
 test_case "a GET with a sticky cookie runs twice" fails 2 sticky.test /die/known 2 -b ''
@@ -140,6 +169,17 @@ test_case "a task sees the client of a POST" answers "for=$PREFIX.254$" 1 https:
 test_case "the client of a POST does not learn the task's name" lacks '[Ww]herry-[Tt]ask' ask 1 https://shop.test/ -d x -i --fail
 test_case "a GET that crashes tasks leaves one of three" fails 2 shop.test /crash 0
 test_case "the next POST finds the task that is left" status_is 200 1 https://shop.test/ -d x
+soon serves 1 3
+# A crashed task is soon taken out, so a wrong port stands in for it.
+all_posts_served() { outputs 200 eval "ask 1 -d x -w '%{stderr}%{http_code}\n' 'https://shop.test/ok[1-200]' 2>&1 >/dev/null | sort -u"; }
+read -r server address < <(tell_proxy 1 "show servers state $backend" | awk '$4 ~ /:/ {print $4, $5}')
+end_pause
+retries() { tell_proxy 1 "show stat" | awk -F, -v b="$backend" -v s="$server" '$1 == b && $2 == s {print $17}'; }
+before=$(retries)
+tell_proxy 1 "set server $backend/$server addr $address port 9" >/dev/null
+test_case "POSTs to a busy site go to another task if one refuses the connection" all_posts_served
+test_case "some of them were refused first" test "$(retries)" -gt "$before"
+tell_proxy 1 "set server $backend/$server addr $address port 80" >/dev/null
 
 # --- a task is replaced ---------------------------------------------------------------------------
 

@@ -2,6 +2,7 @@
 """A web server that logs each request, and fails or waits as its path says. SIGTERM ends it at once."""
 import http.server
 import os
+import random
 import socket
 import struct
 import time
@@ -24,7 +25,10 @@ class App(http.server.BaseHTTPRequestHandler):
         if action == "reset":
             self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             os.close(self.connection.detach())
-        if action in ("die", "reset"):
+        if action == "hint":
+            self.wfile.write(b"HTTP/1.1 103 Early Hints\r\nLink: </a.css>; rel=preload\r\n\r\n")
+            time.sleep(0.05)
+        if action in ("die", "reset", "hint"):
             self.close_connection = True
             return
         if action == "socket":
@@ -44,6 +48,8 @@ class App(http.server.BaseHTTPRequestHandler):
             time.sleep(0.1)
         body = f"{os.environ['VERSION']} for={self.headers['X-Forwarded-For']}\n".encode()
         self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+        if action == "drop" and random.randrange(int(name)) == 0:  # without having announced it
+            self.close_connection = True
 
     do_POST = do_PUT = do_GET
 
