@@ -123,6 +123,7 @@ static void weigh(const struct rollout *r, const struct service_info *s, const s
     const int waits_for = reason_parse(t->reason);
     if ((waits_for == REASON_WAITING_FOR_DATA || waits_for == REASON_RESTORING ||
          waits_for == REASON_VOLUME_MOVING || waits_for == REASON_HELD_FOR_BACKUP ||
+         waits_for == REASON_WAITING_FOR_MEMORY ||
          (waits_for == REASON_WAITING_FOR_DEPENDENCY && t->id != 0)) &&
         !is_state(t, "running") && has_message(t) && !t->away && !str_equal(t->desired, "end")) {
         e->old += t->id != 0 && !current;
