@@ -212,6 +212,10 @@ await test("a restore of the whole volume is undone, and old data is removed", a
   await confirm("Restore");
   await holds("/files/other", "saved");
   const kept = (await row(/old files are in volume.*done/).textContent()).match(/in volume (\S+)/)[1];
+  await link(`Browse ${kept} on n2`).click();
+  assert.equal(await readFile(await download("other"), "utf8"), "unsaved\n");
+  await confirm("Close");
+  await go("stacks/photos/data");
   await button("Undo the restore of photos_files").click();
   await see("to what it was on", "dialog");
   await typeName("photos_files");
@@ -360,6 +364,7 @@ const withStack = (what, stack, story) =>
     try {
       await story((path) => lab(`w 1 exec ${stack}.app touch ${path} </dev/null`));
     } finally {
+      await page.keyboard.press("Escape"); // a dialog that is still open would fail the next case
       await lab(`w 1 rm ${stack} || true`); // so as not to hide a failed deploy
       for (const name of [`${stack}_one`, `${stack}_two`])
         await until(`the removal of ${name}`, `w 1 volume rm ${name} || [[ $(w 1 volume ls -q) != *${name}* ]]`);
