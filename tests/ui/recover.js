@@ -410,7 +410,12 @@ await withStack("a backup that has failed is made again", "dump", async (touch) 
   await remedy("Back up dump_one").waitFor();
   const before = (await json("backup ls dump_one")).length;
   await touch("/v/table");
-  await follow("Back up", "dump_one");
+  // The cluster would soon retry by itself, so the new backup alone does not show that the button worked.
+  const [reply] = await Promise.all([page.waitForResponse("**/offsite.request*"), follow("Back up", "dump_one")]);
+  assert.deepEqual(
+    (await reply.json()).jobs.map((job) => job.item),
+    ["dump_one"],
+  );
   await until("the backup", `w 1 backup ls dump_one --json | jq -e 'length > ${before}'`);
   await remedy("Back up dump_one").waitFor({ state: "detached" });
 });
