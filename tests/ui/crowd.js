@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Each screen that the navigation leads to, in the states that other cases do not reach. crowd_long.sh runs it.
 import assert from "node:assert/strict";
-import { audit, browser, button, confirm, context, DESKTOP, go, lab, logIn, page, PHONE, see, test, url } from "./browser.js";
+import { audit, browser, button, confirm, context, DESKTOP, field, go, lab, logIn, page, PHONE, see, test, url } from "./browser.js";
 
 const APPS = 300;
 const APPS_WITH_A_TASK = 12; // the others have none, which is cheap
@@ -109,6 +109,18 @@ await test("an open dialog follows the cluster, and a toast says what happened",
 await test("a service without replicas does not read as running", async () => {
   await go("stacks/shop.db");
   await see("no tasks", ".head");
+});
+
+await test("on a phone, the refusal of a new app comes into view", async () => {
+  await page.setViewportSize(PHONE);
+  await page.route(/compose\.start/, (route) => route.fulfill({ status: 500, json: { error: { message: "no\n".repeat(20) } } }));
+  await go("new/image");
+  await field("Name").fill("refused");
+  await field("Image").fill("demo/busybox:1");
+  await button("Deploy").click();
+  await page.waitForFunction(() => document.querySelector("[role=alert]")?.getBoundingClientRect().bottom <= innerHeight);
+  await page.unrouteAll();
+  await page.setViewportSize(DESKTOP);
 });
 
 await test("each screen can be shown without any app", async () => {

@@ -122,6 +122,8 @@ export function NewForm({ title, above, values, create, label = "Deploy", childr
   const outcome = useRef(null);
   // An answer holds only for what was asked about.
   useEffect(() => setState((state) => (state.accept ? {} : state)), [values]);
+  // Below a long form, the answer would be out of sight.
+  useEffect(() => void ((error || accept) && outcome.current.scrollIntoView({ block: "nearest" })), [error, accept]);
 
   async function run(step) {
     setState({ busy: "Working…" });

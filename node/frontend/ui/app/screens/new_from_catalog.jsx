@@ -114,14 +114,9 @@ export function FromCatalog({ template }) {
   return (
     <>
       <Head title="Catalog" above={ABOVE} />
-      <Problem error={error} />
-      {data ? (
-        <Gallery {...data} />
-      ) : error ? (
-        <Empty>
-          <button onClick={reload}>Try again</button>
-        </Empty>
-      ) : (
+      <Problem error={error} retry={reload} />
+      {data && <Gallery {...data} />}
+      {!data && !error && (
         <p class="empty" aria-busy="true">
           Loading the catalog. The first time, the node has to download it.
         </p>

@@ -45,7 +45,7 @@ function Verdict({ health, findings, services_well, services_wanted }) {
             services healthy
           </a>
           <a href="#/tasks">
-            <b>{tasks_running}</b> tasks running
+            <b>{tasks_running}</b> {tasks_running === 1 ? "task" : "tasks"} running
           </a>
         </div>
       </div>

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { Rollback } from "../actions.jsx";
 import { call, fromHex } from "../api.js";
 import { cluster, may, useCall, useLoad } from "../cluster.js";
-import { count, moment, serviceState, span } from "../format.js";
+import { count, moment, serviceState, span, tone } from "../format.js";
 import { LogReader } from "../logtext.js";
 import { Address, Ago, Author, Card, Check, Diff, Loaded, Name, State, Table, Words } from "../widgets.jsx";
 import { Advice } from "./findings.jsx";
@@ -68,7 +68,7 @@ export function Why({ name }) {
   const rest = items.filter((item) => !shown.includes(item));
   return (
     items.length > 0 && (
-      <Card title="Problems">
+      <Card title={shown.every((item) => tone(stateOf(item)) === "busy") ? "In progress" : "Problems"}>
         <Causes items={shown} />
         {rest.length > 0 && (
           <details>
