@@ -58,13 +58,13 @@ SHIM = $(wildcard runtime/shim/*.c)
 SHIM_SHARED = runtime/shim/message.c runtime/shim/ring.c
 FETCH := $(call sources,runtime/image_helper)
 FETCH_SHARED := runtime/image/format/image_name.c runtime/image/format/image_manifest.c runtime/image/format/platform.c \
-  runtime/image/format/can_run_32_bit.c base/container/architecture.c $(filter-out base/record/% base/offsite/% base/container/% base/dockerfile/%,$(BASE)) \
-  $(addprefix base/dockerfile/,dockerignore.c chmod_mode.c copy_staging.c)
+  runtime/image/format/compat32.c base/container/architecture.c $(filter-out base/record/% base/offsite/% base/container/% base/dockerfile/%,$(BASE)) \
+  $(addprefix base/dockerfile/,dockerignore.c chmod_mode.c staging.c)
 CRI_SRC := $(call sources,runtime/cri)
 VM_SRC = $(wildcard runtime/vm/*.c)
-VM_SHARED = $(addprefix runtime/,common/oci_json.c common/vm_agent_protocol.c net/dial_local_port.c net/netlink.c) \
+VM_SHARED = $(addprefix runtime/,common/oci_json.c common/vm_frame.c net/dial_local_port.c net/netlink.c) \
   $(addprefix base/,buf.c time/clock.c container/vm_options.c err.c fs/file.c text/json_path.c mem.c net/netip.c os/process.c \
-    os/process_wait.c text/shorten_message.c os/system.c)
+    os/process_wait.c text/str_shorten.c os/system.c)
 
 # The tables of records, written from the headers that mark some (base/record/record.h).
 RECORDS := $(patsubst %.h,build/records/%.c,$(sort $(shell grep -rlE '^} (RECORD|WORDS)' --include='*.h' \

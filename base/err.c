@@ -2,7 +2,7 @@
 #include "base/err.h"
 
 #include "base/reason.h"
-#include "base/text/shorten_message.h"
+#include "base/text/str_shorten.h"
 
 #include <errno.h>
 #include <stdarg.h>

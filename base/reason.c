@@ -2,7 +2,7 @@
 #include "base/reason.h"
 
 #include "base/base.h"
-#include "base/legacy_errors.h"
+#include "base/legacy_reason.h"
 
 static const char *const names[REASON_COUNT] = {[REASON_NONE] = "",
 #define X(id, name) [REASON_##id] = (name),
@@ -103,7 +103,7 @@ int err_from_peer(struct err *err, int64_t number, const char *message, const ch
     err_set_reason(&received, code, reason_parse(reason), object, "%s",
                    *str_or_empty(message) ? message : err_text(code));
     if (!*str_or_empty(reason))
-        legacy_error_classify(&received);
+        legacy_reason_classify(&received);
     /* A generic reason follows from the code, also when a caller changes that. */
     if (received.reason == reason_of_code(code))
         received.reason = REASON_NONE;

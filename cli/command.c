@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
-#include "cli/common/print_error.h"
+#include "cli/common/cli_print_error.h"
 #include "cli/habit.h"
 #include "cli/settings.h"
 #include "cluster/rpc/client.h"

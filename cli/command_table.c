@@ -2,12 +2,12 @@
 /* Which commands there are, how 'wherry --help' presents them, and what they used to be called. */
 #include "cli/backup/backup_own.h"
 #include "cli/common/commands.h"
-#include "cli/machine/cluster_file_apply.h"
+#include "cli/machine/apply_steps.h"
 #include "cli/machine/remove.h"
 #include "cli/resource/image_commands.h"
 #include "cli/resource/volume_abandon.h"
-#include "cli/resource/volume_anonymous.h"
 #include "cli/resource/volume_copy.h"
+#include "cli/resource/volume_slots.h"
 #include "cli/template/commands.h"
 
 /* These nouns gather commands from several directories. */

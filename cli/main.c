@@ -16,7 +16,7 @@
 static int run_daemon(const struct daemon_options *options, struct err *err)
 {
     int64_t swap_bytes = 0;
-    if (options->swap && swap_size_parse(options->swap, &swap_bytes, err) < 0)
+    if (options->swap && swap_options_parse_size(options->swap, &swap_bytes, err) < 0)
         return err->code;
     if (options->witness && swap_bytes > 0)
         return err_set(err, ERR_INVALID, "--swap cannot be used on a witness, which runs no tasks");

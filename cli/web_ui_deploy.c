@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `wherry pasted`, which only the daemon starts (node/frontend/ui/compose_upload.h): plan or deploy
- * a Compose file that came from the web UI, or an edit of a stored project (web_ui_edit.h).
+ * a Compose file that came from the web UI, or an edit of a stored project (stored_update.h).
  *
  * Compose files name other files and variables in many ways. Instead of guarding each, this process
  * drops access to all of them before it reads any YAML: its root is an empty tmpfs, its environment
@@ -14,7 +14,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/web_ui_order.h"
 #include "cli/kube/kube.h"
-#include "cli/service/web_ui_edit.h"
+#include "cli/service/stored_update.h"
 
 #include <errno.h>
 #include <unistd.h>

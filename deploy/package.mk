@@ -37,8 +37,8 @@ INSTALL = PREFIX='$(PREFIX)' DESTDIR='$(DESTDIR)' UNITDIR='$(UNITDIR)' deploy/in
 
 # "wherry machine add" has these built in. The assembler reads them, so only the checksum tells ccache of a change.
 EMBEDDED = deploy/install.sh $(sort $(wildcard cli/machine/*.sh deploy/systemd/*))
-$(O)/cli/machine/embedded_scripts.o: $(EMBEDDED)
-$(O)/cli/machine/embedded_scripts.o: ALL_CFLAGS += -DEMBEDDED_SUM=$(firstword $(shell cat $(EMBEDDED) | cksum))
+$(O)/cli/machine/script.o: $(EMBEDDED)
+$(O)/cli/machine/script.o: ALL_CFLAGS += -DEMBEDDED_SUM=$(firstword $(shell cat $(EMBEDDED) | cksum))
 
 optimized: all
 

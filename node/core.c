@@ -5,9 +5,9 @@
 #include "base/mem.h"
 #include "cluster/bus/bus.h"
 #include "cluster/bus/bus_flush.h"
-#include "cluster/bus/link_latency.h"
+#include "cluster/bus/bus_link.h"
 #include "cluster/raft/consensus.h"
-#include "cluster/raft/slow_link_timeouts.h"
+#include "cluster/raft/pace.h"
 #include "cluster/raft/syncs.h"
 #include "node/api/daemon_state_for_api.h"
 #include "node/backup/state/daemon_state_for_backup.h"
@@ -22,7 +22,7 @@
 #include "node/cluster/peers/addresses.h"
 #include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
-#include "node/cluster/peers/node_display_name.h"
+#include "node/cluster/peers/node_label.h"
 #include "node/cluster/peers/read.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
@@ -79,7 +79,7 @@ static void on_flush(void *arg, int64_t id)
 
 void core_start(struct daemon *d)
 {
-    consensus_set_links(d->consensus, on_link, d);
+    pace_set_links(d->consensus, on_link, d);
     syncs_start_notices(d->consensus, on_flush, d);
     d->reach->forward = forward_new(d);
     d->member->propose = propose_new(d);

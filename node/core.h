@@ -5,7 +5,7 @@
  * How changes and reads get to the leader, who is alive, who belongs to the cluster, the leader's
  * loop, reports. They talk to the consensus, the store and the bus only, so the simulation
  * (tests/sim/cluster) runs just these, put together by just this. What needs the machine is wired
- * in start_and_stop_subsystems.c.
+ * in subsystems.c.
  *
  *     core_start → core_on_* … → controllers_close → controllers_free → core_free
  *

@@ -15,7 +15,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/log.h"
-#include "base/os/release_fds_on_exit.h"
+#include "base/os/fd_release.h"
 #include "base/os/sd_notify.h"
 #include "cluster/bus/bus.h"
 #include "cluster/pki/identity.h"
@@ -57,22 +57,22 @@
 #include "node/network/ingress/haproxy.h"
 #include "node/network/ingress/ingress.h"
 #include "node/network/mesh/mesh.h"
-#include "node/network/mesh/nat_traversal.h"
+#include "node/network/mesh/routing.h"
 #include "node/own_address.h"
 #include "node/security/trust/certs.h"
 #include "node/security/trust/keys.h"
 #include "node/security/trust/registries.h"
-#include "node/start_and_stop_subsystems.h"
 #include "node/storage/disk/copy.h"
 #include "node/storage/disk/data_dir.h"
 #include "node/storage/swap/swap.h"
-#include "node/systemd_watchdog.h"
+#include "node/subsystems.h"
 #include "node/task/agent/task_drain.h"
 #include "node/task/peer_tasks.h"
 #include "node/task/reconcile.h"
+#include "node/task/shutdown.h"
 #include "node/task/sleep/sleep_status.h"
-#include "node/task/stop_at_host_shutdown.h"
 #include "node/tidy.h"
+#include "node/watchdog.h"
 #include "runtime/common/registry.h"
 #include "runtime/drbd/drbd_shutdown.h"
 #include "runtime/runtime.h"
@@ -114,7 +114,7 @@ static void on_watch(void *arg, uint64_t tables)
         return; /* still loading */
     /* After a large entry timers would be due at once, and make a long turn longer. */
     uv_update_time(&d->loop);
-    parts_on_change(d, tables);
+    subsystems_on_change(d, tables);
 }
 
 static int on_raft_send(void *arg, int64_t to, bool bulk, const void *data, size_t len)
@@ -303,7 +303,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
     copy_load(d);
     if (!expected && repair_log_started(d, raft_id, err) < 0)
         return err->code;
-    parts_start(d, STAGE_NODE);
+    subsystems_start(d, STAGE_NODE);
     members_on_change(d->member->members);
     keys_on_change(d->trust->keys);
     certs_on_change(d->trust->certs);
@@ -374,7 +374,7 @@ static void stop_parts(struct daemon *d)
     uv_timer_start(&stop_timer, on_stop_timeout, STOP_JOBS_MS, 0);
     /* No new work; what runs is finished first, what is long gives up. */
     atomic_store(&d->giving_up, true);
-    parts_stop(d);
+    subsystems_stop(d);
     job_pools_stop(d, on_jobs_stopped);
 }
 
@@ -477,7 +477,7 @@ static int open_parts(struct daemon *d, struct err *err)
         return err->code;
     api_clean_uploads(d);
     job_pools_start(d);
-    parts_start(d, STAGE_MACHINE);
+    subsystems_start(d, STAGE_MACHINE);
     if (!identity_is_member(d->identity)) {
         restore_clean(d);
         log_info("node",
@@ -573,7 +573,7 @@ int node_run(const struct node_options *options, struct err *err)
     while (uv_run(&d->loop, UV_RUN_DEFAULT) != 0 && !d->stopping) {
     }
     if (shutdown_is_under_way(d))
-        drbd_release_at_shutdown(d->runtime);
+        drbd_shutdown_release(d->runtime);
     const bool again = (d->join->again || d->join->left) && !signalled;
     if (jobs_abandoned && !again)
         fd_release_all();

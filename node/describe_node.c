@@ -9,14 +9,14 @@
 #include "base/container/vm_options.h"
 #include "cluster/pki/authority.h"
 #include "cluster/pki/identity.h"
-#include "node/common/read_os_image_status.h"
+#include "node/common/os_image.h"
 #include "node/own_address.h"
 #include "node/storage/swap/swap.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/device_watch.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/drbd/drbd.h"
-#include "runtime/image/format/can_run_32_bit.h"
+#include "runtime/image/format/compat32.h"
 #include "runtime/net/host_routes.h"
 #include "runtime/swap/swap_limits.h"
 #include "scheduler/placement/filter.h"
@@ -136,7 +136,7 @@ static void put_labels(const struct daemon *d, struct node *node)
             put_label(node, d->labels[i].key, d->labels[i].value);
     if (d->runtime && !d->witness && runtime_oci_all_tried(d->runtime)) {
         put_runtimes(d, node);
-        if (machine_runs_32_bits())
+        if (compat32_is_supported())
             put_label(node, NODE_LABEL_RUNS_TOO, architecture_in_32_bits(node->arch));
     }
     if (d->runtime && drbd_check(d->run_dir, &(struct err){0}) == 0)

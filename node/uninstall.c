@@ -12,7 +12,7 @@
 #include "runtime/container/container.h"
 #include "runtime/drbd/drbd.h"
 #include "runtime/drbd/drbd_copy_fs.h"
-#include "runtime/drbd/drbd_shutdown_guard.h"
+#include "runtime/drbd/drbd_guard.h"
 #include "runtime/drbd/drbd_status.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"

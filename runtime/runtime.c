@@ -12,13 +12,13 @@
 #include "runtime/common/internal.h"
 #include "runtime/common/trash.h"
 #include "runtime/container/lifecycle/state.h"
-#include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/container/oci/oci.h"
-#include "runtime/container/quota_cgroup.h"
+#include "runtime/container/quota_group.h"
 #include "runtime/image/image.h"
 #include "runtime/image/index/index.h"
-#include "runtime/volume/check_volumes_disk_mounted.h"
 #include "runtime/volume/volume_snapshot.h"
+#include "runtime/volume/volumes_disk.h"
 
 #include <errno.h>
 #include <sys/stat.h>
@@ -185,7 +185,7 @@ int runtime_open(const struct runtime_config *config, struct runtime **ret_rt, s
 static void drop_groups(struct runtime *rt)
 {
     static const char *const groups[] = {"/shim", "/container", "/restic", "/wireguard", ""};
-    quota_groups_sweep(rt, NULL, NULL);
+    quota_group_sweep(rt, NULL, NULL);
     for (size_t i = 0; i < ARRAY_SIZE(groups); i++) {
         cleanup_free char *group = str_printf("%s%s", rt->cgroup_parent, groups[i]);
         cgroup_drop(rt, group);

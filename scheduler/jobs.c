@@ -258,7 +258,7 @@ static void explain_no_node(struct round *r)
     unplaced->nodes = (int64_t)ledger->n;
     for (size_t i = 0; i < ledger->n; i++) {
         enum refusal refusal = filter_node(&r->placement->demand, &ledger->nodes[i]);
-        if (refusal != REFUSED_MAX)
+        if (refusal != NOT_REFUSED)
             unplaced->refused[refusal]++;
     }
 }

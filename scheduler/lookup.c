@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 #include "scheduler/placement/port_holders.h"
-#include "store/storage/locate_task_data.h"
+#include "store/storage/datasets.h"
 #include "store/storage/storage.h"
 
 /* -1, 0 or 1. */
@@ -146,12 +146,12 @@ void lookup_init(struct lookup *lookup, const struct view *view)
     lookup->tasks = mem_alloc(view->tasks_n, sizeof(*lookup->tasks));
     group_tasks(lookup);
     port_holders_init(lookup);
-    lookup->tenants = mem_alloc(1, sizeof(*lookup->tenants));
+    lookup->residents = mem_alloc(1, sizeof(*lookup->residents));
 }
 
 void lookup_release(struct lookup *lookup)
 {
-    tenants_free(lookup->tenants, lookup->view);
+    residents_free(lookup->residents, lookup->view);
     data_index_free(lookup->data);
     free(lookup->services);
     free(lookup->by_name);

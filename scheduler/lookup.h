@@ -33,8 +33,8 @@ struct lookup {
     struct service_tasks **by_name; /* by stack id, then by name */
     const struct revision **revisions;
     struct volume_home *volumes;
-    struct data_index *data;           /* store/storage/locate_task_data.h */
-    struct tenants *tenants;           /* filled as it is asked (colocation.h) */
+    struct data_index *data;           /* store/storage/datasets.h */
+    struct residents *residents;       /* filled as it is asked (colocation.h) */
     const struct service **companions; /* services with a spec_beside() */
     size_t companions_n;
     struct port_holder *port_holders; /* port_holders.h */

@@ -5,8 +5,8 @@
 
 #include "base/base.h"
 #include "scheduler/placement/port_holders.h"
-#include "store/spec/runs_beside.h"
-#include "store/storage/locate_task_data.h"
+#include "store/spec/companion.h"
+#include "store/storage/datasets.h"
 #include "store/task/run_once.h"
 
 #include <stdarg.h>
@@ -48,7 +48,7 @@ void planner_end(struct planner *planner, const struct service *service, const s
     va_list args;
     step->unless_working =
         task->state == TASK_WAITING && !task_may_be_working(task) &&
-        service_runs_once(service, &service->spec, view->services, view->services_n);
+        run_once_applies_to_service(service, &service->spec, view->services, view->services_n);
     va_start(args, fmt);
     vsnprintf(step->reason, sizeof(step->reason), fmt, args);
     va_end(args);
@@ -58,7 +58,7 @@ void planner_remove(struct planner *planner, const struct service *service, cons
                     bool lost)
 {
     /* Its addresses would be given to another task. */
-    if (!lost && task_network_lasts(task, planner->view->tasks, planner->view->tasks_n))
+    if (!lost && companion_network_lasts(task, planner->view->tasks, planner->view->tasks_n))
         return;
     add_task_step(planner, STEP_REMOVE, service, task)->lost = lost;
 }

@@ -81,7 +81,7 @@ struct view {
     size_t paths_n;
     const struct network *networks; /* no plan depends on them: for node/monitor/status */
     size_t networks_n;
-    const struct slot_data *slot_data; /* sorted by name (slot_volume_node.h) */
+    const struct slot_data *slot_data; /* sorted by name (slot_home.h) */
     size_t slot_data_n;
     const struct job_run *runs; /* of jobs, under way and over */
     size_t runs_n;
@@ -98,8 +98,7 @@ struct view {
     const struct node_disk
         *disks; /* likewise; a node that is not listed has room (copy_disk_space.h) */
     size_t disks_n;
-    const int64_t
-        *far_nodes; /* likewise: the ids of those behind a slow link (site_link_failure.h) */
+    const int64_t *far_nodes; /* likewise: the ids of those behind a slow link (site_cut.h) */
     size_t far_nodes_n;
 };
 
@@ -124,7 +123,8 @@ enum refusal {
     REFUSED_RESOURCE,     /* Too few of a generic resource left, or it has none. */
     REFUSED_MAX_PER_NODE, /* Has as many tasks of the service as it may. */
     REFUSED_PORT,         /* A task of another service has one of its host-mode ports. */
-    REFUSED_MAX
+    REFUSED_MAX,
+    NOT_REFUSED = REFUSED_MAX,
 };
 
 enum step_kind {
@@ -188,9 +188,8 @@ struct plan {
     size_t steps_n;
     struct unplaced *unplaced;
     size_t unplaced_n;
-    int64_t wake_ms; /* ask again then even if nothing changes; 0: no need */
-    struct data_index
-        *data; /* of its view, from which it borrows (store/storage/locate_task_data.h) */
+    int64_t wake_ms;         /* ask again then even if nothing changes; 0: no need */
+    struct data_index *data; /* of its view, from which it borrows (store/storage/datasets.h) */
 };
 
 /* Plan the next step for @view, whose now_ms is the only time there is.

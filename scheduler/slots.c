@@ -7,13 +7,13 @@
 #include "scheduler/rollout/depends.h"
 #include "scheduler/rollout/replace_task.h"
 #include "scheduler/rollout/supervise.h"
-#include "scheduler/storage/slot_volume_node.h"
+#include "scheduler/storage/slot_home.h"
 #include "scheduler/storage/writers.h"
 
 #include "base/base.h"
 #include "scheduler/rollout/stateful_order.h"
 #include "store/task/run_once.h"
-#include "store/task/task_outdated.h"
+#include "store/task/task_standing.h"
 
 const struct service *slots_service(const struct slots *slots)
 {
@@ -44,7 +44,7 @@ bool slots_node_of(const struct slots *slots, const struct slot *slot, int64_t *
 
 static bool is_current(const struct slots *slots, const struct task *task)
 {
-    return !task_is_outdated(slots_service(slots), task);
+    return !task_standing_is_outdated(slots_service(slots), task);
 }
 
 /* --- the list ---------------------------------------------------------------------------- */
@@ -110,7 +110,7 @@ bool slots_is_leaving(const struct slots *slots, const struct task *task, const 
 
 bool slots_has_data(const struct slots *slots, const struct slot *slot)
 {
-    return slot_has_data(&slots->planner->lookup, slots_service(slots), slot->id);
+    return slot_home_has_data(&slots->planner->lookup, slots_service(slots), slot->id);
 }
 
 static bool may_stay(const struct task *task, const struct node *node)
@@ -320,7 +320,7 @@ static bool may_still_write(const struct slots *slots, const struct task *task,
                             const struct node *node)
 {
     return node->status != NODE_UP &&
-           slot_is_pinned_to(&slots->planner->lookup, slots_service(slots), task);
+           slot_home_is_pinned_to(&slots->planner->lookup, slots_service(slots), task);
 }
 
 /* True if @task of a withdrawn migration is neither at work nor the result of its revision. */
@@ -355,9 +355,9 @@ static void sort_task(struct slots *slots, const struct task *task)
         hold_lease(slots, slot, task);
         if (slot)
             slot->blocked |= node->status == NODE_UP;
-        if (slot && !slot->blocked && ordered_may_still_run(slots, task, node)) {
+        if (slot && !slot->blocked && stateful_order_may_still_run(slots, task, node)) {
             slot->blocked = true;
-            ordered_note_node(slots, task, node);
+            stateful_order_note_node(slots, task, node);
         }
         if (slot && !slot->blocked && may_still_write(slots, task, node))
             slot->blocked = patience_holds(planner, slots_service(slots), task, node);
@@ -371,7 +371,7 @@ static void vacate(struct slots *slots, struct slot *slot, const char *reason)
     planner_end(slots->planner, slots_service(slots), task, "%s", reason);
     bool stopped =
         task_is_terminal(task->state) ||
-        (slot->node->status != NODE_UP && !ordered_may_still_run(slots, task, slot->node) &&
+        (slot->node->status != NODE_UP && !stateful_order_may_still_run(slots, task, slot->node) &&
          !may_still_write(slots, task, slot->node) &&
          !single_holds(slots->planner, slots_service(slots), task));
     slot->state = stopped && !slot->blocked ? SLOT_MISSING : SLOT_ENDING;
@@ -437,7 +437,7 @@ static void explain_no_node(struct slots *slots)
     unplaced->nodes = (int64_t)ledger->n;
     for (size_t i = 0; i < ledger->n; i++) {
         enum refusal refusal = filter_node(&slots->placement->demand, &ledger->nodes[i]);
-        check(refusal != REFUSED_MAX);
+        check(refusal != NOT_REFUSED);
         unplaced->refused[refusal]++;
     }
 }

@@ -58,7 +58,7 @@ struct slots {
     bool withdrawn; /* it gets no new task (service_is_withdrawn()) */
     bool knows_migration;
     const struct service *migration; /* see replace_awaited_migration() */
-    size_t ordered_cursor;           /* see ordered_holds_start() */
+    size_t ordered_cursor;           /* see stateful_order_holds_start() */
 };
 
 /* Sort the tasks of @service, which is not removed, into its slots. Writes the steps that need no
@@ -71,7 +71,7 @@ void slots_init(struct slots *slots, struct planner *planner, const struct servi
 /* Free the memory. */
 void slots_release(struct slots *slots);
 
-/* True when @slot has slot volumes (slot_volume_node.h), so that its tasks never overlap. */
+/* True when @slot has slot volumes (slot_home.h), so that its tasks never overlap. */
 bool slots_has_data(const struct slots *slots, const struct slot *slot);
 
 /* True when @task, on @node, has to leave it: of a replicated service. */

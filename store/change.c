@@ -3,7 +3,7 @@
 #include "store/change.h"
 
 #include "base/base.h"
-#include "base/record/record_scan.h"
+#include "base/record/scan.h"
 #include "store/level.h"
 
 #include <limits.h>

@@ -8,7 +8,7 @@
  *
  *     u32 magic "WHB1" | u32 version | i64 now_ms | msgpack array of changes,
  *     each an array [kind, request, body]; request: nil, the 16 bytes of its id, or these and the
- *     u64 index at which it began. With an author (change_author.h): [kind, request, author, body]
+ *     u64 index at which it began. With an author (author.h): [kind, request, author, body]
  *
  * A kind's number never changes its meaning; new ones are added at the end, and wait until all
  * members know them (level.h).
@@ -20,20 +20,20 @@
 #include "store/deploy/deploy_record.h"
 #include "store/git/git_source.h"
 #include "store/model.h"
+#include "store/network/certificate.h"
 #include "store/network/egress_policy.h"
-#include "store/network/site_certificates.h"
 #include "store/notifier.h"
 #include "store/offsite/offsite.h"
-#include "store/pushed_image.h"
+#include "store/pushed.h"
 #include "store/quota/disk_report.h"
 #include "store/quota/stack_quota.h"
 #include "store/spec/docker_run.h"
 #include "store/storage/host_path.h"
-#include "store/storage/storage_had_data.h"
+#include "store/storage/storage_mark.h"
 
 #include "base/err.h"
-#include "store/storage/changed_project_file.h"
-#include "store/storage/replica_volume_location.h"
+#include "store/storage/slot_data.h"
+#include "store/storage/written_file.h"
 
 /* kind, number, body: CHANGE_NODE_ADD has the body struct change_node_add … */
 #define CHANGE_KINDS(X)                                                                            \

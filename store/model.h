@@ -15,7 +15,7 @@
 
 #include "base/container/written_files.h"
 #include "base/net/address_use.h"
-#include "store/change_author.h"
+#include "store/author.h"
 #include "store/node/node_os_image.h"
 #include "store/node/node_swap.h"
 #include "store/replication/replication_state.h"
@@ -208,7 +208,7 @@ enum stop_cause {
     STOP_YIELDED,      /* it belongs to a preview that has made room for production */
 } WORDS(stop_cause);
 
-/* Whether a revision has shown that it works (store/apply/task/revision_proof.h). */
+/* Whether a revision has shown that it works (store/apply/task/evidence.h). */
 enum proof {
     PROOF_GIVEN,   /* a task of it has worked; or it is a job's, or from an earlier release */
     PROOF_UNTRIED, /* no task of it has been placed */
@@ -421,7 +421,7 @@ struct task {
     struct task_problem problem FIELD(.since = 10);
     bool stopped FIELD(.since = 10); /* keep the container, but do not run it (stopped_slot) */
     int64_t stop_grace_ms FIELD(.since = 10); /* of that stop; 0: the spec's; -1: kill at once */
-    /* Of its slot volumes (replica_volume_location.h), and whether they start without the slot's
+    /* Of its slot volumes (slot_data.h), and whether they start without the slot's
      * data. */
     int64_t volume_generation FIELD(.since = 10);
     bool renews_volumes FIELD(.since = 10);
@@ -551,7 +551,7 @@ struct network {
     size_t labels_n;
     int64_t created_index;
     int64_t modified_index;
-    char *former_stack FIELD(.since = 11); /* see resource_owner.h */
+    char *former_stack FIELD(.since = 11); /* see owner.h */
 } RECORD(network);
 
 struct volume {
@@ -573,10 +573,9 @@ struct volume {
     int64_t files_ms FIELD(.since = 9);
     int64_t created_index;
     int64_t modified_index;
-    char *
-        checkout FIELD(.since = 10); /* that sent @files (runtime/volume/project_files_to_keep.h) */
-    char *source FIELD(.since = 10); /* "HOST:PATH" of the directory that it was deployed from */
-    int64_t copies FIELD(.since = 10);    /* that it is to have; 0: one */
+    char *checkout FIELD(.since = 10); /* that sent @files (runtime/volume/files_checkout.h) */
+    char *source FIELD(.since = 10);   /* "HOST:PATH" of the directory that it was deployed from */
+    int64_t copies FIELD(.since = 10); /* that it is to have; 0: one */
     bool copies_given FIELD(.since = 10); /* by its Compose file, not by the cluster's default */
     struct replication replication FIELD(.since = 10);
     char *backup FIELD(.since = 10);      /* its schedule, as backup_spec.schedule */
@@ -587,7 +586,7 @@ struct volume {
     int64_t files_restored_ms FIELD(.since = 11);
     /* The node that became its home by taking the old one's name, until a task has run there. */
     int64_t namesake_id FIELD(.since = 11);
-    char *former_stack FIELD(.since = 11); /* see resource_owner.h */
+    char *former_stack FIELD(.since = 11); /* see owner.h */
     /* "NODE:PATH" of the @folder that a move has left behind. No deploy sends files for it then. */
     char *moved_from FIELD(.since = 12);
 } RECORD(volume);

@@ -10,7 +10,7 @@ allowed() {
     cat <<'END'
 node/task/secret_mask.c                       | container_exec container_exec_as_user container_processes | the boundary
 node/task/agent/hooks.c                       | attach_receive shim_frames_next | lines
-node/backup/offsite/database_dump.c                    | attach_receive shim_frames_next | lines
+node/backup/offsite/dump.c                    | attach_receive shim_frames_next | lines
 node/backup/offsite/dump_load.c               | attach_receive shim_frames_next | lines
 node/backup/offsite/dump_load.c               | container_processes             | it only looks for the entrypoint
 node/task/sleep/sleep.c                       | container_processes             | it only looks for PostgreSQL
@@ -18,7 +18,7 @@ node/api/service/api_logs.c                   | log_read_cri                    
 node/api/service/api_logs.c                   | log_read_run_tail               | logs are not masked
 node/api/container/api_container.c            | log_read_cri                    | logs are not masked
 node/frontend/session/session.c               | attach_receive                  | sessions are not masked
-node/frontend/docker/container/stream_relay.c | shim_frames_next                | sessions are not masked
+node/frontend/docker/container/docker_relay.c | shim_frames_next                | sessions are not masked
 END
 }
 

@@ -15,10 +15,10 @@ while IFS='|' read -r folder _ list; do
     may[$folder]=$list
     place[$folder]=${#may[@]}
 done <<'END'
-cli                        | the binary: runs a command, or the daemon                  | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/spec/one_off store/storage/locate_task_data store/storage/replica_volume_location store/storage/storage store/storage/host_path store/spec/options store/spec/swarm_template store/network/host_ports store/spec/pre_start store/spec/sidecars store/spec/lifecycle store/task/run_once store/storage/per_replica_volumes store/replication/replication_text store/network/route store/network/service_names store/network/task_network store/network/cluster_network store/spec/autoscale_check store/secret/secret_variable store/spec/docker_access store/network/encryption store/node/node_labels store/quota/stack_quota base
+cli                        | the binary: runs a command, or the daemon                  | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/spec/one_off store/storage/datasets store/storage/slot_data store/storage/storage store/storage/host_path store/spec/options store/spec/swarm_template store/network/host_ports store/spec/pre_start store/spec/sidecars store/spec/lifecycle store/task/run_once store/storage/per_replica store/replication/replication_text store/network/route store/network/service_names store/network/task_network store/network/cluster_network store/spec/autoscale_check store/secret/secret_variable store/spec/docker_access store/network/encryption store/node/node_labels store/quota/stack_quota base
 cli/os                     | builds and seeds the OS image; its slots on nodes          | cli store/level store/feature_level_of_state store/node/node_os_image
 cli/machine                | checks, installs, upgrades and wipes machines; bundles     | cli
-cli/template               | writes Compose projects, from catalogs or earlier deploys  | cli store/spec/privilege store/offsite/database_backup_advice store/offsite/detect_database
+cli/template               | writes Compose projects, from catalogs or earlier deploys  | cli store/spec/privilege store/offsite/offsite_advice store/offsite/offsite_database
 cli/git                    | commands about git sources, and the child that runs git    | cli store/git/git_source
 cli/push                   | sends local images to the cluster                          | cli
 cli/import                 | takes over what runs in Docker                             | cli store/network/network_gateway
@@ -33,7 +33,7 @@ cli/mounts                 | local files and folders that a Compose file mounts 
 cli/builds                 | the images that a Compose file builds                      | cli
 cli/common                 | options, and which node a command calls                    | cli/compose cli/text
 cli/kube                   | translates Kubernetes manifests into a Compose document    | cli/compose cli/text
-cli/compose                | the Compose reader                                         | cli/text store/network/network_gateway store/network/forward_auth store/spec/health_check
+cli/compose                | the Compose reader                                         | cli/text store/network/network_gateway store/network/forward_auth store/spec/health_checks
 cli/text                   | terminal input and output                                  |
 node                       | the daemon: wires the other directories together           | node cluster scheduler runtime store base
 node/host                  | whether this machine can be a node: checks and a trial     | node
@@ -77,12 +77,12 @@ node/cluster/call          | a call that is being answered, here or by another n
 node/cluster/peers         | the addresses of other nodes, and calls to them            | node/common
 node/security/auth         | who may do what                                            |
 node/common                | the daemon's shared state, worker threads and timers       |
-scheduler                  | what should run next, and where                            | store/model store/node/node_labels store/node/node_fit store/task/task_kept_stopped store/network/host_ports store/spec/runs_beside store/spec/sidecars store/spec/stops_before store/spec/lifecycle store/task/run_once store/task/task_serving store/task/task_outdated store/task/task_summary store/spec/pre_start store/replication/replication store/replication/replication_size store/storage/locate_task_data store/storage/write_rule store/storage/replica_volume_location store/storage/storage store/storage/host_path store/quota/room_to_move_task store/storage/changed_project_file base
+scheduler                  | what should run next, and where                            | store/model store/node/node_labels store/node/node_fit store/task/task_hold store/network/host_ports store/spec/companion store/spec/sidecars store/spec/stop_order store/spec/lifecycle store/task/run_once store/task/task_serving store/task/task_standing store/task/task_summary store/spec/pre_start store/replication/replication store/replication/copy_size store/storage/datasets store/storage/write_rule store/storage/slot_data store/storage/storage store/storage/host_path store/quota/quota_rooms store/storage/written_file base
 cluster/api                | the API methods, with their requests and replies           | cluster
 cluster/raft               | consensus: the wrapper around libraft                      | cluster/log
 cluster/log                | raft's log on disk, and its messages                       |
-cluster/bus                | connections between nodes                                  | cluster/pki cluster/address cluster/listening_sockets cluster/source
-cluster/rpc                | calls from the command line to a node                      | cluster/pki cluster/acceptor cluster/address cluster/listening_sockets cluster/source
+cluster/bus                | connections between nodes                                  | cluster/pki cluster/address cluster/listen_set cluster/source
+cluster/rpc                | calls from the command line to a node                      | cluster/pki cluster/acceptor cluster/address cluster/listen_set cluster/source
 cluster/pki                | certificates, tokens and keys                              |
 cluster                    | backup files and node addresses                            | cluster store base
 runtime/cri                | the binary that runs the pods of a Kubernetes node         | runtime
@@ -192,7 +192,7 @@ home 'libfyaml' 'cli/|runtime/cdi/cdi_yaml.c'
 home 'llhttp' 'node/frontend/http/|runtime/cri/'
 home 'nghttp2/' 'runtime/cri/grpc/'
 home 'wslay/' 'runtime/cri/stream/websocket.c'
-home 'api\.' 'runtime/cri/common/message.h'
+home 'api\.' 'runtime/cri/common/cri_message.h'
 home 'ldns/' 'node/'
 home 'seccomp.h' 'runtime/bundle/seccomp_bpf.c'
 home 'uv' 'cluster/|node/|runtime/cri/'
@@ -204,13 +204,13 @@ forbid() { # forbid WHY REGEX ALLOWED-FILES-REGEX PATH...
     done < <(grep -rHnE "$2" "${@:4}" --include='*.c' --include='*.h' | grep -vE "^($3):")
 }
 agent=node/task/agent
-forbid 'struct agent is private: read its agent_view.h' '#include .*agent_private\.h' \
+forbid 'struct agent is private: read its agent_view.h' '#include .*agent_internal\.h' \
     "$agent/\w+\.c|tests/unit/node/task/agent_test\.c" node tests
 forbid 'only its owner and its health checks hold an agent: use agent_view.h' '#include .*/agent\.h|struct agent\b' \
     'node/task/((agent|health|standalone)/\w+\.[ch]|reconcile\.c)' node
 forbid "an agent's view is read-only" '(^|[^t ]|[^t] ) *struct agent_view \*' '' node
 forbid 'only agent_phase_enter() sets the phase' 'view\.phase = ' "$agent/agent_phase\.c" $agent
-forbid 'only agent.c changes the phase: write a gate' 'agent_phase_enter' "$agent/agent(\.c|_phase\.c|_private\.h)" $agent
+forbid 'only agent.c changes the phase: write a gate' 'agent_phase_enter' "$agent/agent(\.c|_phase\.c|_internal\.h)" $agent
 forbid "this belongs in a gate, or in the owner's policy" \
     '[Ss]leep|SLEEP|\b(live|LIVE)(\b|_)|docker.run|solo|SOLO|standalone|[a-z]_gate(_|\.h)' '' $agent/agent.c
 exit $bad

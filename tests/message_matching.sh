@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.." || exit 2
 # What may be matched all the same: a file | part of the call ("*" for any) | why.
 allowed() {
     cat <<'END'
-base/legacy_errors.c                      | *                 | the frozen texts of 0.8.0 and 0.9.0
+base/legacy_reason.c                      | *                 | the frozen texts of 0.8.0 and 0.9.0
 cli/common/advice.c                       | 'wherry           | whether a message already names a command
 cli/common/image_transfer.c               | upload            | an upload's id, not wording
 cli/kube/kube_report.c                    | *                 | Compose keys, replaced in the text; nothing is decided
@@ -22,7 +22,7 @@ node/monitor/status/diagnose.c            | "cut off"         | a role: a JSON v
 node/frontend/ui/app/screens/plan.jsx     | compose\.yaml     | a position, as FILE:LINE
 node/frontend/ui/app/screens/plan.jsx     | detail.split      | a list of field names
 runtime/cri/image/pull.c                  | advice            | advice for another program; tests/e2e/cri/images.sh checks each
-cli/compose/yaml/yaml_syntax_fixes.c      | habits            | output of libfyaml
+cli/compose/yaml/text_encoding.c          | habits            | output of libfyaml
 cli/machine/ssh.c                         | said              | output of ssh
 cli/git/git_fetch.c                       | *                 | output of git and ssh
 runtime/builder/build_output.c            | *                 | output of buildah
@@ -31,7 +31,7 @@ runtime/restic/restic_damage.c            | *                 | output of restic
 runtime/restic/restic_errors.c            | *                 | output of restic and ssh
 runtime/restic/restic_backup.c            | no such file      | output of restic
 runtime/database/sqlite_helper.c          | *                 | output of SQLite
-store/offsite/detect_database.c          | appendonly        | an option of Redis
+store/offsite/offsite_database.c          | appendonly        | an option of Redis
 node/network/acme/lego.c                  | said              | output of lego
 node/backup/offsite/dump_load.c           | *                 | output of psql
 node/backup/state/offsite_state.c         | wherry key        | a file format
@@ -41,9 +41,9 @@ cluster/pki/identity.c                    | wherry member 1   | a file format
 store/db/sql.c                            | CREATE INDEX      | SQL
 cli/machine/cluster_file.c                | BEGIN CERTIFICATE | PEM
 cli/resource/registry.c                   | BEGIN CERTIFICATE | PEM
-node/network/acme/settings.c              | PRIVATE KEY       | PEM
-node/network/acme/parse_x509_chain.c       | BEGIN CERTIFICATE | PEM
-node/monitor/notify/write_and_send_notification.c        | BEGIN CERTIFICATE | PEM
+node/network/acme/acme_settings.c         | PRIVATE KEY       | PEM
+node/network/acme/parse_x509_chain.c      | BEGIN CERTIFICATE | PEM
+node/monitor/notify/notification.c        | BEGIN CERTIFICATE | PEM
 node/frontend/oci_registry/oci.c          | POST PUT PATCH    | HTTP methods
 END
 }

@@ -5,7 +5,7 @@
 cd "$(dirname "$0")/.." || exit 2
 old=$(sed -n 's/^    {"\([a-z -]*\)", "[a-z -]*", &.*/\1/p' cli/command_table.c | grep -vx 'node\|backup' | paste -sd '|')
 found=$(
-    git grep -nE "^[^*]*\".*('(sudo )?|\"  (sudo )?)wherry (help )?($old)[ '\\]" -- '*.c' ':!tests' ':!cli/cluster/print_join_command.c'
+    git grep -nE "^[^*]*\".*('(sudo )?|\"  (sudo )?)wherry (help )?($old)[ '\\]" -- '*.c' ':!tests' ':!cli/cluster/join_text.c'
     git grep -nE "(^|[ \`'])wherry (help )?($old)([ \`']|\$)" -- '*.md' ':!docs/reference/release-notes.md' | grep -v ':  wherry join '
 )
 [ -z "$found" ] || { cut -c1-200 <<<"$found"; echo "these lines have an old spelling of a command"; exit 1; }

@@ -187,7 +187,7 @@ check-more-computed:
 	@status=0; for target in $(COMPUTED); do tests/cpu_time.py $$target $(MAKE) $$target || status=1; done; exit $$status
 
 check-layers:
-	@tests/layers.sh && tests/message_matching.sh && tests/container_text.sh && tests/negated_pipes.sh && tests/old_spellings.sh && tests/docs.sh && echo "ok     layers, no message matching, no unmasked text, no negated pipes, no old spellings, links between pages" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
+	@tests/layers.sh && tests/module_names.sh && tests/message_matching.sh && tests/container_text.sh && tests/negated_pipes.sh && tests/old_spellings.sh && tests/docs.sh && echo "ok     layers, module names, no message matching, no unmasked text, no negated pipes, no old spellings, links between pages" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
 
 check-symbols: all
 	@tests/layers.sh $(call obj,$(FETCH) $(FETCH_SHARED)) && \
@@ -216,8 +216,8 @@ check-listed:
 
 # alone(SOURCES): targets that compile each by itself and fully optimized. A group can hide a missing include, and
 # some warnings need the optimizer.
-alone = $(patsubst %.c,build/alone/%.s,$(filter-out $(if $(CRI_POSSIBLE),,$(CRI_SRC) $(CRI_TEST_SRC)) cli/os/embedded_build_files.c \
-  cli/machine/embedded_scripts.c runtime/shim/% deploy/%,$(1)))
+alone = $(patsubst %.c,build/alone/%.s,$(filter-out $(if $(CRI_POSSIBLE),,$(CRI_SRC) $(CRI_TEST_SRC)) cli/os/kit.c \
+  cli/machine/script.c runtime/shim/% deploy/%,$(1)))
 build/alone/%.s: %.c | cri-header-if-possible
 	$(Q)mkdir -p $(@D) && $(CC) $(ALL_CFLAGS) $(CRI_CFLAGS) -O2 -S -o $@ $<
 -include $(shell find build/alone -name '*.d' 2>/dev/null)

@@ -12,7 +12,7 @@
 #define APPARMOR_UNCONFINED "unconfined"
 
 /* Return true if the profile @name is the default of Wherry or of Docker. */
-static inline bool apparmor_is_default(const char *name)
+static inline bool apparmor_name_is_default(const char *name)
 {
     return str_equal(name, APPARMOR_DEFAULT) || str_equal(name, APPARMOR_DOCKER);
 }

@@ -8,7 +8,7 @@
 #ifndef WHERRY_BASE_CONTAINER_CONTAINER_OPTIONS_H
 #define WHERRY_BASE_CONTAINER_CONTAINER_OPTIONS_H
 
-#include "base/record/key_value_pair.h"
+#include "base/record/pair.h"
 #include "base/record/record.h"
 
 /* A device of the task's node. */

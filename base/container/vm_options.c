@@ -12,7 +12,7 @@ enum {
     QEMU_BYTES = 128 * MIB,
 };
 
-struct vm_memory vm_memory_of(int64_t limit_bytes, int64_t reserved_bytes)
+struct vm_memory vm_options_memory(int64_t limit_bytes, int64_t reserved_bytes)
 {
     int64_t unlimited = reserved_bytes > DEFAULT_BYTES ? reserved_bytes : DEFAULT_BYTES;
     int64_t program = limit_bytes > 0 ? limit_bytes : unlimited;
@@ -22,12 +22,12 @@ struct vm_memory vm_memory_of(int64_t limit_bytes, int64_t reserved_bytes)
     return (struct vm_memory){program, guest, guest + QEMU_BYTES};
 }
 
-bool options_have_vm(const struct container_options *options)
+bool vm_options_are_set(const struct container_options *options)
 {
     return str_equal(options->runtime, VM_RUNTIME);
 }
 
-const char *vm_refused_option(const struct container_options *o)
+const char *vm_options_refused(const struct container_options *o)
 {
     const struct {
         bool given;
@@ -52,12 +52,12 @@ const char *vm_refused_option(const struct container_options *o)
     return NULL;
 }
 
-bool vm_refuses_propagation(const char *propagation)
+bool vm_options_refuse_propagation(const char *propagation)
 {
     return str_ends(propagation, "shared") || str_ends(propagation, "slave");
 }
 
-int vm_refuse(const char *key, struct err *err)
+int vm_options_refuse(const char *key, struct err *err)
 {
     static const char *const reasons[][2] = {
         {"privileged", "has no access to its host; list the capabilities it needs in cap_add"},

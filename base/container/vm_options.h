@@ -23,21 +23,21 @@ struct vm_memory {
 
 /* Compute the virtual machine's memory from the container's memory limit and reservation. Either is
  * 0 if it is not set. */
-struct vm_memory vm_memory_of(int64_t limit_bytes, int64_t reserved_bytes);
+struct vm_memory vm_options_memory(int64_t limit_bytes, int64_t reserved_bytes);
 
 /* True when @options ask for a virtual machine. */
-bool options_have_vm(const struct container_options *options);
+bool vm_options_are_set(const struct container_options *options);
 
 /* Return the Compose key of the first option in @options that cannot work in a virtual machine, or
  * NULL. */
-const char *vm_refused_option(const struct container_options *options);
+const char *vm_options_refused(const struct container_options *options);
 
 /* Return true if the mount @propagation mode is shared or slave. These modes cannot work, because a
  * guest does not see the host's later mounts. */
-bool vm_refuses_propagation(const char *propagation);
+bool vm_options_refuse_propagation(const char *propagation);
 
 /* Set @err to ERR_UNSUPPORTED, saying why the Compose key @key cannot work in a virtual machine.
  * Returns ERR_UNSUPPORTED. */
-int vm_refuse(const char *key, struct err *err);
+int vm_options_refuse(const char *key, struct err *err);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * deflate_block - read the header and the Huffman codes of a deflate block (RFC 1951).
- * gzip_tokens.h needs them, and zlib does not expose them. Any thread.
+ * gzip.h needs them, and zlib does not expose them. Any thread.
  */
 #ifndef WHERRY_BASE_DELTA_DEFLATE_BLOCK_H
 #define WHERRY_BASE_DELTA_DEFLATE_BLOCK_H

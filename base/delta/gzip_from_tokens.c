@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Convert ("fold") a window of tokens (gzip_tokens.h) back to the file's original bytes. */
-#include "base/delta/gzip_tokens.h"
+/* Convert ("fold") a window of tokens (gzip.h) back to the file's original bytes. */
+#include "base/delta/gzip.h"
 
 #include "base/base.h"
 #include "base/delta/deflate_block.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Convert ("unfold") a window of a gzip file to the tokens that gzip_tokens.h describes. */
-#include "base/delta/gzip_tokens.h"
+/* Convert ("unfold") a window of a gzip file to the tokens that gzip.h describes. */
+#include "base/delta/gzip.h"
 
 #include "base/base.h"
 #include "base/delta/deflate_block.h"

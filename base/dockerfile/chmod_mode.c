@@ -27,7 +27,7 @@ static mode_t read_permissions(const char **text, mode_t mode)
     return bits;
 }
 
-bool dockerfile_chmod(const char *text, mode_t *mode)
+bool chmod_mode_apply(const char *text, mode_t *mode)
 {
     if (*text && !text[strspn(text, "01234567")]) {
         unsigned long bits = strtoul(text, NULL, 8);

@@ -10,6 +10,6 @@
 
 /* Apply @text, an octal or symbolic mode as for chmod(1), to *@mode, which includes the file's
  * type. False if @text is invalid. */
-bool dockerfile_chmod(const char *text, mode_t *mode);
+bool chmod_mode_apply(const char *text, mode_t *mode);
 
 #endif

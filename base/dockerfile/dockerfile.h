@@ -14,7 +14,7 @@
 #ifndef WHERRY_BASE_DOCKERFILE_DOCKERFILE_H
 #define WHERRY_BASE_DOCKERFILE_DOCKERFILE_H
 
-#include "base/dockerfile/build_recipe.h"
+#include "base/dockerfile/recipe.h"
 
 enum {
     DOCKERFILE_BYTES_MAX = 512 << 10,

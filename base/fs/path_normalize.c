@@ -9,7 +9,7 @@ static bool has_dots(const char *path)
            str_ends(path, "/..");
 }
 
-char *path_resolve_dots(char *path)
+char *path_normalize(char *path)
 {
     if (!path || *path != '/' || !has_dots(path))
         return path;

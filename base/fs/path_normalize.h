@@ -5,6 +5,6 @@
 
 /* Resolve "." and ".." in @path, in place and by the text alone, as Docker does; ".." stops at the
  * root. A path that has neither, is relative or is NULL stays as it is. Returns @path. */
-char *path_resolve_dots(char *path);
+char *path_normalize(char *path);
 
 #endif

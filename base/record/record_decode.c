@@ -8,7 +8,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "base/record/record_scan.h"
+#include "base/record/scan.h"
 
 struct decoder {
     struct scan scan;

@@ -42,7 +42,7 @@ static const char *move_in(const struct sandbox *box)
             return "oom_score_adj";
         close(fd);
     }
-    return sandbox_attach_root(box);
+    return sandbox_steps_attach_root(box);
 }
 
 static const char *set_limits(const struct sandbox_limits *limits)
@@ -101,7 +101,7 @@ static const char *drop_rights(const struct sandbox_rights *rights)
     }
     if (syscall(SYS_capset, &header, data) < 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
         return "drop capabilities";
-    return sandbox_filter_calls(rights->calls);
+    return sandbox_steps_filter_calls(rights->calls);
 }
 
 /* --- confining the caller --------------------------------------------------------------------- */
@@ -112,7 +112,7 @@ int sandbox_enter(const struct sandbox *box, struct err *err)
         return err_set_from(err, &box->failure, box->failure.code, "%s", box->failure.msg);
     const char *failed = unshare(namespaces_of(box)) < 0 ? "create namespaces" : move_in(box);
     if (!failed)
-        failed = sandbox_change_root(box);
+        failed = sandbox_steps_change_root(box);
     return failed ? err_errno(err, errno, "cannot set up the sandbox of %s: %s", box->name, failed)
                   : 0;
 }
@@ -204,7 +204,7 @@ _Noreturn static void run_child(const struct sandbox *box, const struct sandbox_
         end_if_failed(box, "enter the network namespace");
     end_if_failed(box, move_in(box));
     end_if_failed(box, join_groups(p));
-    end_if_failed(box, sandbox_change_root(box));
+    end_if_failed(box, sandbox_steps_change_root(box));
     end_if_failed(box, set_limits(&p->limits));
     end_if_failed(box, p->namespaces ? enter_user_namespace() : drop_rights(&rights));
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || poll(&reader, 1, 0) > 0) /* the parent is gone */

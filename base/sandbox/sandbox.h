@@ -109,7 +109,7 @@ void sandbox_add_programs(struct sandbox *box);
 void sandbox_add_devices(struct sandbox *box, enum sandbox_mode mode);
 
 /* Add the machine's resolver files, and the variables that name its proxies
- * (base/net/proxy_variables.h). If the IP address @name_server is given, the sandbox uses that DNS
+ * (base/net/proxy.h). If the IP address @name_server is given, the sandbox uses that DNS
  * server instead of the machine's. */
 void sandbox_add_internet(struct sandbox *box, const char *name_server);
 

@@ -135,7 +135,7 @@ static void judge_socket(struct program *p, unsigned calls, unsigned deny)
     give(p, deny);
 }
 
-const char *sandbox_filter_calls(unsigned calls)
+const char *sandbox_steps_filter_calls(unsigned calls)
 {
     const unsigned deny = SECCOMP_RET_ERRNO | EPERM;
     struct program p = {0};

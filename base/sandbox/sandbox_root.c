@@ -2,7 +2,7 @@
 /* The root directory of a sandbox: built from detached mounts, and then attached and entered. */
 #include "base/base.h"
 #include "base/fs/file.h"
-#include "base/net/proxy_variables.h"
+#include "base/net/proxy.h"
 #include "base/sandbox/sandbox_steps.h"
 
 #include <errno.h>
@@ -297,7 +297,7 @@ static int attach_copy(const struct sandbox_mount *m)
     return restrict_mount(m->path, m->flags);
 }
 
-const char *sandbox_attach_root(const struct sandbox *box)
+const char *sandbox_steps_attach_root(const struct sandbox *box)
 {
     if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
         return "make mounts private";
@@ -311,7 +311,7 @@ const char *sandbox_attach_root(const struct sandbox *box)
     return NULL;
 }
 
-const char *sandbox_change_root(const struct sandbox *box)
+const char *sandbox_steps_change_root(const struct sandbox *box)
 {
     for (size_t i = 0; i < box->mounts_n; i++) {
         const struct sandbox_mount *m = &box->mounts[i];

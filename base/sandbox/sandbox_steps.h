@@ -13,14 +13,14 @@
 
 /* Assemble the sandbox's root directory in a new mount namespace, and make it the current
  * directory. The descriptors of @box are not needed afterwards. */
-const char *sandbox_attach_root(const struct sandbox *box);
+const char *sandbox_steps_attach_root(const struct sandbox *box);
 
 /* Mount the file systems from sandbox_mount_new(), switch to the sandbox's root with pivot_root(2),
  * and detach the machine's root. */
-const char *sandbox_change_root(const struct sandbox *box);
+const char *sandbox_steps_change_root(const struct sandbox *box);
 
 /* Install a seccomp filter that refuses dangerous system calls, except for @calls (enum
  * sandbox_calls). */
-const char *sandbox_filter_calls(unsigned calls);
+const char *sandbox_steps_filter_calls(unsigned calls);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/time/clock.h"
-#include "base/tree/changed_blocks.h"
+#include "base/tree/file_blocks.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -11,7 +11,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/resolve.h"
-#include "cli/resource/volume_across_nodes.h"
+#include "cli/resource/volume_address.h"
 #include "cli/text/confirm.h"
 #include "cli/text/part_file.h"
 #include "cli/text/progress.h"
@@ -151,7 +151,7 @@ static const char *find_namesake(struct cli *cli, const char *word, char **ret_s
         *ret_subject = str_printf("%.*s", (int)strcspn(name, "."), name);
         return strchr(name, '.') ? "service" : "stack";
     }
-    if (cli_may_retry(ignored.code) || !volume_locate(cli, word, &volume))
+    if (cli_may_retry(ignored.code) || !volume_address_locate(cli, word, &volume))
         return NULL;
     *ret_subject = str_copy(word);
     return "volume";

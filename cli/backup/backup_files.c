@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The commands 'backup files' and 'backup get'. */
 #include "base/base.h"
-#include "base/fs/basename.h"
 #include "base/fs/file.h"
+#include "base/fs/path_name.h"
 #include "base/time/clock.h"
 #include "cli/backup/restore_commands.h"
-#include "cli/common/backup_at_option.h"
+#include "cli/common/backup_time.h"
 #include "cli/common/restore_follow.h"
 #include "cli/container/container.h"
 #include "cli/text/part_file.h"

@@ -3,11 +3,11 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "base/fs/basename.h"
 #include "base/fs/file.h"
+#include "base/fs/path_name.h"
 #include "base/os/process.h"
 #include "base/time/clock.h"
-#include "cli/common/backup_at_option.h"
+#include "cli/common/backup_time.h"
 #include "cli/service/service_state.h"
 #include "cli/text/progress.h"
 #include "cli/text/table.h"

@@ -5,7 +5,7 @@
 #include "base/time/clock.h"
 #include "cli/backup/cluster_restore.h"
 #include "cli/cluster/backup_file.h"
-#include "cli/cluster/print_join_command.h"
+#include "cli/cluster/join_text.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/image_transfer.h"

@@ -4,10 +4,10 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "cli/common/backup_at_option.h"
+#include "cli/common/backup_time.h"
 #include "cli/common/restore_follow.h"
 #include "cli/container/container.h"
-#include "cli/resource/volume_across_nodes.h"
+#include "cli/resource/volume_address.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
@@ -16,7 +16,7 @@
 /* Restoring a volume replaces its files, so that is only suggested. Returns err->code. */
 static int suggest_volume(struct cli *cli, const char *name, struct err *err)
 {
-    cleanup_volume_address struct volume_address volume = volume_resolve(cli, NULL, name);
+    cleanup_volume_address struct volume_address volume = volume_address_resolve(cli, NULL, name);
     const struct err was = *err;
     if (!volume.known.name)
         return was.code;

@@ -3,8 +3,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "cli/backup/access_options.h"
-#include "cli/backup/append_only_prune.h"
 #include "cli/backup/backup_commands.h"
+#include "cli/backup/local_prune.h"
 #include "cli/backup/target_list.h"
 #include "cli/common/backup_follow.h"
 

@@ -101,7 +101,7 @@ static int run_key(struct cli *cli, const void *options, int words_n, char **wor
     if (rv < 0)
         return rv == ERR_UNSUPPORTED ? target_list_too_old(err) : rv;
     if (o->key_out)
-        return target_key_write(o->key_out, reply.recovery_key, err);
+        return target_set_write_key(o->key_out, reply.recovery_key, err);
     if (cli->json)
         cli_print_json_one(cli, &offsite_key_reply_type, &reply);
     else

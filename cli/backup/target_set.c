@@ -132,7 +132,7 @@ static int read_access(const struct set_options *o, const char *url,
 
 /* --- the recovery key ------------------------------------------------------------------------- */
 
-int target_key_write(const char *path, const char *key, struct err *err)
+int target_set_write_key(const char *path, const char *key, struct err *err)
 {
     cleanup_access struct offsite_access there = {0};
     cleanup_free char *line = str_printf("%s\n", key);
@@ -290,7 +290,7 @@ static int set_target(struct cli *cli, const struct set_options *o, bool uses_ow
     struct offsite_key_request ask = {.name = request->name, .or_next = true};
     bool may_create = *request->access.url || request->replace;
     if (cli_call(cli, "offsite.key", &ask, &keys, err) < 0 ||
-        (o->key_out && target_key_write(o->key_out, keys.recovery_key, err) < 0))
+        (o->key_out && target_set_write_key(o->key_out, keys.recovery_key, err) < 0))
         return err->code;
     const char *key = may_create && !o->access.key_file ? keys.recovery_key : NULL;
     if (key) {

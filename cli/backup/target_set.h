@@ -17,6 +17,6 @@ struct target_set_result {
 /* Write @key durably to a new file that only its owner can read. If @path already holds this key,
  * the call succeeds. If it holds anything else, the file is left alone and the call fails with
  * ERR_EXISTS. */
-int target_key_write(const char *path, const char *key, struct err *err);
+int target_set_write_key(const char *path, const char *key, struct err *err);
 
 #endif

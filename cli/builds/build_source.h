@@ -9,7 +9,7 @@
  *     build_source_release(&source);
  *
  * build->order is the build request for a node. Its recipe holds everything that decides what is in
- * the image (base/dockerfile/build_recipe.h).
+ * the image (base/dockerfile/recipe.h).
  */
 #ifndef WHERRY_CLI_BUILDS_BUILD_SOURCE_H
 #define WHERRY_CLI_BUILDS_BUILD_SOURCE_H

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "cli/builds/build_follow.h"
 #include "cli/builds/build_source.h"
-#include "cli/common/detect_lfs_and_sops_files.h"
+#include "cli/common/placeholder_files.h"
 #include "cli/text/units.h"
 
 /* One image. Several services may run it. */

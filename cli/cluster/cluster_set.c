@@ -3,7 +3,7 @@
 #include "base/base.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
-#include "cli/common/log_history_option.h"
+#include "cli/common/log_history.h"
 #include "cli/common/swap_options.h"
 #include "cli/text/units.h"
 #include "store/spec/docker_access.h"
@@ -72,7 +72,7 @@ static int parse(const char *word, struct cluster_set_request *request, struct e
                              equals + 1);
     }
     if (is_setting(word, len, "sleep_reservation"))
-        return sleep_reservation_parse(equals + 1, &request->sleep_reservation, err);
+        return swap_options_parse_reservation(equals + 1, &request->sleep_reservation, err);
     if (is_setting(word, len, "log_history"))
         return log_history_parse(equals + 1, &request->log_history_bytes, err);
     if (is_setting(word, len, "encryption") || is_setting(word, len, "encrypt"))

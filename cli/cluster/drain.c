@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
-#include "cli/common/task_waits_for_data.h"
+#include "cli/common/task_data.h"
 #include "cli/text/confirm.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"
@@ -96,7 +96,7 @@ static void note_copy(struct draining *d, struct mover *m, const struct task_lis
 {
     cleanup_free char *before = steal(&m->copying);
     for (const struct task_info *t = tasks->tasks; t < tasks->tasks + tasks->tasks_n; t++)
-        if (!m->copying && str_equal(t->name, m->name) && task_is_getting_data(t))
+        if (!m->copying && str_equal(t->name, m->name) && task_data_is_on_its_way(t))
             m->copying = str_printf("%s on %s: %s", t->name, t->node, str_or_empty(t->message));
     if (m->copying && !str_equal(m->copying, before))
         d->progress_ms = clock_boot_ms();

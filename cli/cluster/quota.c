@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cluster quota: manage the limits on what a stack, or all stacks of a token together, may use. */
 #include "base/base.h"
-#include "cli/cluster/disk_quota_warnings.h"
+#include "cli/cluster/quota_disk.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/compose/compose_reader.h"

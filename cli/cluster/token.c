@@ -5,7 +5,7 @@
 #include "base/base.h"
 #include "base/net/hostport.h"
 #include "base/time/clock.h"
-#include "cli/cluster/print_join_command.h"
+#include "cli/cluster/join_text.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/table.h"

@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/context.h"
-#include "cli/common/find_node_with_object.h"
+#include "cli/common/locate.h"
 
 enum {
     LIST_MS = 5000,

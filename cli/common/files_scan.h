@@ -35,7 +35,7 @@ struct files_scan_options {
 };
 
 /* A scan fails if it would include a symbolic link whose target begins with this prefix.
- * cli/git/git_prepare_checkout.c gives such a target to the links of a Git checkout that must not
+ * cli/git/git_tree.c gives such a target to the links of a Git checkout that must not
  * be used. */
 #define FILES_BARRED_LINK "/wherry-barred-link-"
 

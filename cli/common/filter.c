@@ -2,7 +2,7 @@
 #include "cli/common/filter.h"
 
 #include "base/base.h"
-#include "base/record/key_value_pair.h"
+#include "base/record/pair.h"
 
 enum {
     KEY_MAX = 40,

@@ -9,7 +9,7 @@
 #ifndef WHERRY_CLI_COMMON_RESTORE_FOLLOW_H
 #define WHERRY_CLI_COMMON_RESTORE_FOLLOW_H
 
-#include "cli/common/backup_at_option.h"
+#include "cli/common/backup_time.h"
 #include "cli/common/cli.h"
 
 #include <stdio.h>

@@ -12,7 +12,7 @@ enum {
     MAX_MIB = 1 << 20,
 };
 
-int swap_size_parse(const char *text, int64_t *ret_bytes, struct err *err)
+int swap_options_parse_size(const char *text, int64_t *ret_bytes, struct err *err)
 {
     int64_t bytes = 0;
     /* It has to be one word in /etc/default/wherry. */
@@ -25,7 +25,7 @@ int swap_size_parse(const char *text, int64_t *ret_bytes, struct err *err)
     return 0;
 }
 
-int sleep_reservation_parse(const char *text, int64_t *ret_percent, struct err *err)
+int swap_options_parse_reservation(const char *text, int64_t *ret_percent, struct err *err)
 {
     size_t digits = strspn(text, "0123456789");
     int64_t percent = digits <= 3 ? strtol(text, NULL, 10) : 0;

@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "cli/compose/compose_files.h"
-#include "cli/compose/compose_in_memory.h"
-#include "cli/compose/compose_mount_paths.h"
-#include "cli/compose/compose_recorded_inputs.h"
+#include "cli/compose/compose_inputs.h"
+#include "cli/compose/compose_source.h"
+#include "cli/compose/compose_tree.h"
 #include "cli/compose/ingress/compose_ingress.h"
 #include "cli/compose/keys/compose_sleep.h"
 
@@ -113,7 +113,7 @@ static int read_dotenv(struct reader *r)
 
 /* --- the stack's name ---------------------------------------------------------------------- */
 
-char *compose_plain_name(const char *text)
+char *compose_tree_plain_name(const char *text)
 {
     static const char inner[] = "abcdefghijklmnopqrstuvwxyz0123456789_-";
     struct buf b = BUF_INIT;
@@ -143,10 +143,10 @@ static void read_stack_name(struct reader *r, const struct yaml *root)
         if (!text)
             return;
         r->project.unnamed = !*text;
-        name = compose_plain_name(*text ? text : strrchr(r->directory, '/') + 1);
+        name = compose_tree_plain_name(*text ? text : strrchr(r->directory, '/') + 1);
     } else {
         r->project.unnamed = true;
-        name = compose_plain_name(strrchr(r->directory, '/') + 1);
+        name = compose_tree_plain_name(strrchr(r->directory, '/') + 1);
     }
     r->project.name = name;
     if (!name_is_valid(name))
@@ -255,9 +255,9 @@ static void read_root(struct reader *r, const struct yaml *root)
     compose_section(r, root, root_keys, ARRAY_SIZE(root_keys), NULL);
     if (!yaml_get(root, "services"))
         compose_error(r, root, "the file has no services: section");
-    compose_read_ingress(r, root);
-    compose_read_sleep(r, root);
-    compose_settle_builds(r);
+    compose_ingress_read(r, root);
+    compose_sleep_read(r, root);
+    compose_build_settle(r);
     compose_check(r);
 }
 
@@ -399,7 +399,7 @@ static const char *no_variable(void *data, const char *name)
     return NULL;
 }
 
-int compose_read_tree(const struct compose_options *options, const struct compose_tree *tree,
+int compose_tree_read(const struct compose_options *options, const struct compose_tree *tree,
                       struct compose_project *ret, struct compose_errors *errs)
 {
     const struct compose_options bare = {

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "cli/compose/compose_files.h"
-#include "cli/compose/compose_recorded_inputs.h"
+#include "cli/compose/compose_inputs.h"
 #include "cli/compose/compose_sops.h"
 #include "cli/compose/keys/compose_container.h"
 
@@ -344,7 +344,7 @@ static void add_build(struct reader *r, const struct compose_draft *draft, bool 
     compose_leave(r, before);
 }
 
-void compose_settle_builds(struct reader *r)
+void compose_build_settle(struct reader *r)
 {
     for (size_t i = 0; i < r->drafts_n; i++) {
         struct compose_draft *draft = &r->drafts[i];

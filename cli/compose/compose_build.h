@@ -8,7 +8,7 @@
 #ifndef WHERRY_CLI_COMPOSE_COMPOSE_BUILD_H
 #define WHERRY_CLI_COMPOSE_COMPOSE_BUILD_H
 
-#include "base/dockerfile/build_recipe.h"
+#include "base/dockerfile/recipe.h"
 
 struct reader;
 
@@ -37,6 +37,6 @@ struct compose_build {
 
 /* Read the build: section of every service. A service that has build: but no image: gets the image
  * name "PROJECT-SERVICE". Call this after the file's top level has been read. */
-void compose_settle_builds(struct reader *r);
+void compose_build_settle(struct reader *r);
 
 #endif

@@ -3,10 +3,10 @@
 
 #include "base/base.h"
 #include "base/container/device_request.h"
-#include "base/fs/basename.h"
+#include "base/fs/path_name.h"
 #include "cli/compose/keys/compose_autoscale.h"
 #include "cli/compose/keys/compose_lifecycle.h"
-#include "cli/compose/keys/compose_mac_address.h"
+#include "cli/compose/keys/compose_mac.h"
 #include "cli/compose/keys/compose_pid_ipc.h"
 #include "cli/compose/keys/compose_stateful.h"
 #include "cli/compose/keys/compose_templates.h"
@@ -360,7 +360,7 @@ void compose_check(struct reader *r)
 {
     struct compose_project *p = &r->project;
     warn_of_container_names(r);
-    compose_settle_macs(r);
+    compose_mac_settle(r);
     compose_settle_lans(r);
     check_uses(r, &r->network_uses, r->networks, "networks", "network", "default");
     check_uses(r, &r->volume_uses, r->volumes, "volumes", "volume", NULL);
@@ -381,9 +381,9 @@ void compose_check(struct reader *r)
         warn_of_unexpanded(r, &r->drafts[i]);
     }
     compose_templates_settle(r);
-    compose_settle_stateful(r);
-    compose_settle_autoscale(r);
-    compose_settle_partners(r);
+    compose_stateful_settle(r);
+    compose_autoscale_settle(r);
+    compose_pid_ipc_settle(r);
     for (size_t i = 0; i < r->project.services_n && r->errs->n == 0; i++)
         if (r->project.services[i].spec.sidecar)
             settle_sidecar(r, i);
@@ -392,5 +392,5 @@ void compose_check(struct reader *r)
         name_left_dependencies(r, &r->project.services[i].spec);
     compose_settle_names(r);
     for (size_t i = 0; i < r->project.services_n && r->errs->n == 0; i++)
-        compose_settle_lifecycle(r, &r->drafts[i]);
+        compose_lifecycle_settle(r, &r->drafts[i]);
 }

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/text/text_file.h"
-#include "cli/compose/compose_recorded_inputs.h"
+#include "cli/compose/compose_inputs.h"
 #include "cli/compose/compose_sops.h"
 
 #include <errno.h>

@@ -2,10 +2,10 @@
 #include "cli/compose/compose_files.h"
 
 #include "base/base.h"
-#include "base/text/helm_generated_secrets.h"
-#include "cli/compose/compose_in_memory.h"
-#include "cli/compose/compose_recorded_inputs.h"
-#include "cli/compose/yaml/yaml_syntax_fixes.h"
+#include "base/text/drawn_secret.h"
+#include "cli/compose/compose_inputs.h"
+#include "cli/compose/compose_tree.h"
+#include "cli/compose/yaml/text_encoding.h"
 
 #include <stdarg.h>
 
@@ -316,7 +316,7 @@ static const char *get_and_note(struct compose_place *place, const char *name, b
     const bool has_value = value && *value;
     /* Wherry's own depend on who deploys. An empty value is a choice, but not for a password. */
     if (!str_starts(name, "WHERRY_") &&
-        (has_value || key_names_credential(name) || (!value && !has_default)))
+        (has_value || drawn_secret_key_is_credential(name) || (!value && !has_default)))
         compose_note_input(place->reader, name, has_value);
     return value;
 }

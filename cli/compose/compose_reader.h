@@ -200,7 +200,7 @@ struct compose_volume {
     bool external;
     bool per_replica; /* compose_stateful.h */
     struct compose_refusal refusal;
-    char *source; /* the relative path that it binds (compose_mount_paths.h), or NULL */
+    char *source;                /* the relative path that it binds (compose_source.h), or NULL */
     struct deploy_volume volume; /* its name is that of the row */
 };
 

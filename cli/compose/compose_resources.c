@@ -4,7 +4,7 @@
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"
-#include "cli/compose/compose_mount_paths.h"
+#include "cli/compose/compose_source.h"
 
 static int compare_strings(const void *a, const void *b)
 {
@@ -180,7 +180,7 @@ void compose_settle_resources(struct reader *r)
 {
     settle_networks(r);
     name_networks(r);
-    compose_settle_sources(r);
+    compose_source_settle(r);
     settle_volumes(r);
     name_volumes(r);
     compose_expand_directories(r);

@@ -2,8 +2,8 @@
 #include "cli/container/container_attend.h"
 
 #include "base/base.h"
+#include "base/container/container_signal.h"
 #include "base/container/logline.h"
-#include "base/container/signals.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
 #include "cli/common/cli.h"

@@ -2,7 +2,7 @@
 #include "cli/container/container_options.h"
 
 #include "base/base.h"
-#include "base/container/signals.h"
+#include "base/container/container_signal.h"
 #include "base/text/text_file.h"
 #include "cli/common/cli.h"
 #include "cli/compose/keys/compose_container.h"

@@ -3,8 +3,8 @@
 #include "base/digest.h"
 #include "base/reason.h"
 #include "cli/common/cli.h"
+#include "cli/common/cli_print_error.h"
 #include "cli/common/commands.h"
-#include "cli/common/print_error.h"
 #include "cli/container/session.h"
 #include "cli/text/terminal.h"
 

@@ -5,7 +5,7 @@
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/container/logsource.h"
-#include "cli/service/task_history.h"
+#include "cli/service/earlier_tasks.h"
 #include "cli/text/logprint.h"
 #include "cluster/rpc/client.h"
 

@@ -14,7 +14,7 @@
 #include "cli/common/resolve.h"
 #include "cli/container/logfollow.h"
 #include "cli/container/logsource.h"
-#include "cli/service/task_history.h"
+#include "cli/service/earlier_tasks.h"
 #include "cli/text/logprint.h"
 #include "cluster/rpc/client.h"
 

@@ -4,7 +4,7 @@
  * attended like a container of one's own.
  */
 #include "base/base.h"
-#include "base/legacy_errors.h"
+#include "base/legacy_reason.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
@@ -129,7 +129,7 @@ static void tell(struct one_off *r, const char *text)
 
 static int reason_of(const struct task_info *t)
 {
-    return legacy_task_reason(t->reason, t->message);
+    return legacy_reason_of_task(t->reason, t->message);
 }
 
 static int status_not_run(const struct task_info *t)
@@ -158,7 +158,7 @@ static bool is_unschedulable(struct one_off *r, const struct task_info *t)
 {
     r->was_placed |= t->id != 0;
     if (r->was_placed || !*str_or_empty(t->message) ||
-        legacy_task_slot_reason(t->reason, t->message) != REASON_UNSCHEDULABLE) {
+        legacy_reason_of_slot(t->reason, t->message) != REASON_UNSCHEDULABLE) {
         r->unplaced_since_ms = 0;
         return false;
     }

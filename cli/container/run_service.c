@@ -7,7 +7,7 @@
 #include "cli/common/current_project.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/mounts/local_mounts.h"
-#include "cli/service/compose_upgrade_check.h"
+#include "cli/service/compose_compat.h"
 #include "cli/service/project.h"
 #include "store/spec/one_off.h"
 #include "store/spec/pre_start.h"
@@ -88,7 +88,7 @@ static void make_one_off(struct spec *spec)
 /* Labels are sorted by their keys. */
 static void label_one_off(struct spec *spec, const char *service)
 {
-    if (spec_is_one_off(spec))
+    if (one_off_applies(spec))
         return;
     size_t at = spec->labels_n;
     LIST_ADD(spec->labels) = (struct pair){0};

@@ -108,7 +108,7 @@ static int make_home(const struct git_order *order, struct err *err)
     cleanup_buf struct buf git = BUF_INIT, ssh = BUF_INIT, login = BUF_INIT;
     cleanup_free char *host = NULL;
     enum git_transport transport;
-    if (git_url_parse(s->url, &transport, &host, err) < 0)
+    if (git_source_parse_url(s->url, &transport, &host, err) < 0)
         return err->code;
     buf_puts(&git, git_config);
     if (transport == GIT_HTTP)

@@ -80,7 +80,7 @@ static int apply_options(const struct set_options *o, struct git_set_request *r,
     if (o->max_size && !compose_size(o->max_size, &s->max_bytes))
         return err_set(err, ERR_INVALID, "invalid size '%.40s': expected a value such as 500m",
                        o->max_size);
-    if (git_settings_check(s, err) < 0 || set_from_file(&s->ca, o->ca, err) < 0 ||
+    if (git_source_check_settings(s, err) < 0 || set_from_file(&s->ca, o->ca, err) < 0 ||
         set_from_file(&s->known_hosts, o->known_hosts, err) < 0 ||
         set_from_file(&r->ssh_key, o->ssh_key, err) < 0)
         return err->code;

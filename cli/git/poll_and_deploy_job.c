@@ -8,19 +8,19 @@
  */
 #include "base/base.h"
 #include "base/fs/file.h"
-#include "base/net/proxy_variables.h"
+#include "base/net/proxy.h"
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
-#include "cli/git/branch_preview.h"
 #include "cli/git/commit_trailer.h"
 #include "cli/git/dockerfile_project.h"
 #include "cli/git/git_fetch.h"
-#include "cli/git/git_prepare_checkout.h"
 #include "cli/git/git_sandbox.h"
+#include "cli/git/git_tree.h"
+#include "cli/git/preview.h"
 #include "cli/git/preview_secrets.h"
 #include "cli/kube/kube_input.h"
-#include "cli/resource/volume_across_nodes.h"
+#include "cli/resource/volume_address.h"
 #include "cli/service/project.h"
 #include "cli/service/rollout.h"
 #include "cli/text/table.h"
@@ -108,7 +108,7 @@ static int deploy_checkout(struct cli *cli, struct git_order *order,
                                                    : texts_of(s->files, s->files_n),
                                       .profiles = texts_of(s->profiles, s->profiles_n)};
     cleanup_free char *dir = str_printf(GIT_CHECKOUT "/%s", str_or_empty(s->dir));
-    cleanup_free char *origin = git_project(row->source);
+    cleanup_free char *origin = git_source_project(row->source);
     struct compose_project project;
     if (chdir(dir) < 0)
         return err_set(err, ERR_NOTFOUND, "the repository has no directory '%.150s'",
@@ -219,7 +219,7 @@ static int remove_volume(struct cli *cli, char *name, const struct volume_list_r
         if (rv < 0 && rv != ERR_NOTFOUND)
             return err_wrap(err, "volume %.80s", name);
     }
-    if (!volume_locate(cli, name, &known))
+    if (!volume_address_locate(cli, name, &known))
         return 0;
     request.row_only = !known.home;
     request.node = known.home ? known.node : NULL;
@@ -229,7 +229,7 @@ static int remove_volume(struct cli *cli, char *name, const struct volume_list_r
 static int clean(struct cli *cli, const struct git_order *order, struct err *err)
 {
     cleanup_of(volume_list_reply) struct volume_list_reply all = {0};
-    int rv = volume_list_cluster(cli, &all, err);
+    int rv = volume_address_list_cluster(cli, &all, err);
     for (size_t i = 0; i < order->volumes_n && rv == 0; i++)
         rv = remove_volume(cli, order->volumes[i], &all, err);
     return rv;

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "cli/common/cli.h"
-#include "cli/compose/compose_mount_paths.h"
+#include "cli/compose/compose_source.h"
 #include "cli/git/git_sandbox.h"
 
 #include <dirent.h>

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/fs/fileset.h"
-#include "cli/import/docker_inventory.h"
-#include "cli/import/external_commands.h"
+#include "cli/import/docker.h"
+#include "cli/import/import_command.h"
 #include "store/model.h"
 
 #include <sys/stat.h>

@@ -8,7 +8,7 @@
 #include "cli/import/imported_network.h"
 #include "cli/import/project_ties.h"
 #include "cli/mounts/local_mounts.h"
-#include "cli/service/confirm_dangerous_deploy.h"
+#include "cli/service/deploy_findings.h"
 #include "cli/service/project.h"
 
 /* --- what will exist by then ------------------------------------------------------------------ */

@@ -12,8 +12,8 @@
 #define WHERRY_CLI_IMPORT_IMPORT_H
 
 #include "cli/compose/compose.h"
-#include "cli/import/docker_inventory.h"
-#include "cli/import/external_commands.h"
+#include "cli/import/docker.h"
+#include "cli/import/import_command.h"
 
 struct cli;
 

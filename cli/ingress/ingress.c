@@ -5,7 +5,7 @@
 #include "base/base.h"
 #include "cli/common/commands.h"
 #include "cli/common/resolve.h"
-#include "cli/ingress/ingress_certificates.h"
+#include "cli/ingress/issuer_options.h"
 #include "cli/text/table.h"
 
 #include <ctype.h>

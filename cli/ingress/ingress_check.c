@@ -2,7 +2,7 @@
 /* ingress check: follow a visitor's way to a site, from the machine that runs the command. */
 #include "base/base.h"
 #include "cli/ingress/ingress.h"
-#include "cli/ingress/ingress_certificates.h"
+#include "cli/ingress/issuer_options.h"
 #include "cli/ingress/site_probe.h"
 #include "cli/text/table.h"
 

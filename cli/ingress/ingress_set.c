@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 #include "cli/compose/compose_reader.h"
-#include "cli/ingress/ingress_certificates.h"
+#include "cli/ingress/issuer_options.h"
 
 struct set_options {
     struct arg_texts trust;

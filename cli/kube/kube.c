@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "cli/compose/compose_files.h"
-#include "cli/compose/compose_recorded_inputs.h"
+#include "cli/compose/compose_inputs.h"
 #include "cli/compose/yaml/yaml_write.h"
-#include "cli/kube/kube_first_and_last_passes.h"
+#include "cli/kube/kube_passes_internal.h"
 
 #include <sys/stat.h>
 
@@ -127,7 +127,7 @@ static int read_project(struct kube *k, const struct kube_input *input, const ch
         return ERR_INVALID;
     kube_objects_settle(k);
     given = given ? given : release_name(k);
-    k->stack = given ? given : kube_own(k, compose_plain_name(strrchr(directory, '/') + 1));
+    k->stack = given ? given : kube_own(k, compose_tree_plain_name(strrchr(directory, '/') + 1));
     if (!name_is_valid(k->stack))
         kube_error(
             k, NULL,
@@ -144,7 +144,7 @@ static int read_project(struct kube *k, const struct kube_input *input, const ch
         .files = k->files,
         .files_n = k->files_n,
         .reword = kube_report_reword};
-    if (compose_read_tree(&k->options->compose, &tree, ret, k->errs) < 0)
+    if (compose_tree_read(&k->options->compose, &tree, ret, k->errs) < 0)
         return ERR_INVALID;
     ret->unnamed = !given;
     hand_over(k, tree.path);

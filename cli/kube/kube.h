@@ -5,7 +5,7 @@
  * The manifests are translated into a Compose document whose YAML nodes remember their original
  * files and lines, and the Compose reader then reads that document. So everything that a manifest
  * can do can also be written in a Compose file, and the daemon knows nothing of Kubernetes.
- * kube_reader.h describes the translation.
+ * kube_internal.h describes the translation.
  *
  * The input is untrusted, so its size and its numbers of files, objects and values are
  * capped.
@@ -15,7 +15,7 @@
 
 #include "base/buf.h"
 #include "cli/compose/compose.h"
-#include "cli/compose/compose_in_memory.h"
+#include "cli/compose/compose_tree.h"
 
 enum {
     KUBE_INPUT_MAX = 16 << 20, /* bytes of all files */

@@ -2,7 +2,7 @@
 /* Building the Compose document. */
 #include "base/base.h"
 #include "base/digest.h"
-#include "cli/kube/kube_first_and_last_passes.h"
+#include "cli/kube/kube_passes_internal.h"
 
 #include <ctype.h>
 
@@ -147,11 +147,6 @@ void kube_add_unique(struct kube *k, struct yaml *list, const struct yaml *at, c
     yaml_add_item(list, item);
 }
 
-void kube_add_int(struct kube *k, struct yaml *list, const struct yaml *at, int64_t value)
-{
-    yaml_add_item(list, new_plain(k, at ? at : list, kube_printf(k, "%" PRId64, value)));
-}
-
 struct yaml *kube_peek(const struct yaml *map, const char *path)
 {
     cleanup_free char *keys = str_copy(path);
@@ -161,13 +156,6 @@ struct yaml *kube_peek(const struct yaml *map, const char *path)
         node = pair ? pair->value : NULL;
     }
     return node;
-}
-
-void kube_remove(struct yaml *map, const char *key)
-{
-    struct yaml_pair *pair = find_pair(map, key);
-    if (pair)
-        memmove(pair, pair + 1, (size_t)(&map->pairs[--map->n] - pair) * sizeof(*pair));
 }
 
 /* @text as a valid name. One that is too long ends with a hash. */

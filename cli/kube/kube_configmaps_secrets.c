@@ -2,9 +2,9 @@
 /* ConfigMaps and Secrets: each key that is used becomes a config or secret of its own. */
 #include "base/base.h"
 #include "base/text/base64.h"
-#include "base/text/helm_generated_secrets.h"
+#include "base/text/drawn_secret.h"
 #include "cli/compose/compose_files.h"
-#include "cli/kube/kube_first_and_last_passes.h"
+#include "cli/kube/kube_passes_internal.h"
 #include "cli/text/utf8.h"
 
 #include <ctype.h>

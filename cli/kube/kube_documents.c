@@ -5,7 +5,7 @@
  */
 #include "base/base.h"
 #include "cli/compose/compose_files.h"
-#include "cli/kube/kube_first_and_last_passes.h"
+#include "cli/kube/kube_passes_internal.h"
 
 #define CRD "CustomResourceDefinition"
 

@@ -2,7 +2,7 @@
 /* Typed access to the fields of manifests, which marks them as read. */
 #include "base/base.h"
 #include "cli/compose/compose_reader.h"
-#include "cli/kube/kube_first_and_last_passes.h"
+#include "cli/kube/kube_passes_internal.h"
 
 #include <errno.h>
 

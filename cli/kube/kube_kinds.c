@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which objects are translated, which have no effect here, and which are refused. */
 #include "base/base.h"
-#include "cli/kube/kube_first_and_last_passes.h"
+#include "cli/kube/kube_passes_internal.h"
 
 #define NEEDS_API "needs the Kubernetes API"
 #define OPERATOR  "this is an operator or an extension of Kubernetes, which " NEEDS_API

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How pods are reached: Services, routes and network policies. */
-#include "cli/kube/network/site_routes.h"
+#include "cli/kube/network/kube_sites.h"
 
 void kube_read_services(struct kube *k)
 {

@@ -2,7 +2,7 @@
 /* The list of objects: namespaces, duplicates and lookups. */
 #include "base/base.h"
 #include "cli/compose/compose_files.h"
-#include "cli/kube/kube_first_and_last_passes.h"
+#include "cli/kube/kube_passes_internal.h"
 
 enum {
     NAME_BYTES_MAX = 253,

@@ -4,7 +4,7 @@
  * one that is never used. A pod is refused if it gets a token, and its account has real rights.
  */
 #include "base/base.h"
-#include "cli/kube/kube_first_and_last_passes.h"
+#include "cli/kube/kube_passes_internal.h"
 
 static const char *const kinds[] = {"ServiceAccount", "Role", "ClusterRole", "RoleBinding",
                                     "ClusterRoleBinding"};

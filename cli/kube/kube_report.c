@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Errors and warnings about manifests. */
 #include "base/base.h"
-#include "cli/kube/kube_first_and_last_passes.h"
+#include "cli/kube/kube_passes_internal.h"
 
 enum {
     NO_EFFECT_MAX = 64, /* names; a message has no room for more */

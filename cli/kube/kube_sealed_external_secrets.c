@@ -4,7 +4,7 @@
  * into the cluster. But they name the keys, which a pod that mounts the whole Secret needs.
  */
 #include "base/base.h"
-#include "cli/kube/kube_first_and_last_passes.h"
+#include "cli/kube/kube_passes_internal.h"
 
 static const struct yaml *below(const struct yaml *node, const char *const *keys)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The warnings and errors about fields that no pass has read. */
 #include "base/base.h"
-#include "cli/kube/kube_first_and_last_passes.h"
+#include "cli/kube/kube_passes_internal.h"
 #include "cli/text/edit_distance.h"
 
 enum {

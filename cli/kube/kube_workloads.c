@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which objects are workloads, and in which order they are translated. */
-#include "cli/kube/kube_reader.h"
+#include "cli/kube/kube_internal.h"
 
 #include "base/base.h"
-#include "cli/kube/workload/volume_claims.h"
+#include "cli/kube/workload/claims.h"
 #include "cli/kube/workload/workload.h"
 
 /* A replica's data belongs to its service's name, so StatefulSets get the first choice of names. */

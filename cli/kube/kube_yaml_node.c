@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Allocates and frees the YAML nodes and texts of one translation. */
 #include "base/base.h"
-#include "cli/kube/kube_first_and_last_passes.h"
+#include "cli/kube/kube_passes_internal.h"
 
 void *kube_own(struct kube *k, void *memory)
 {

@@ -160,7 +160,7 @@ int rollback_choice_make(const struct history_reply *histories, size_t n,
         const struct history_reply *history = &histories[i];
         const struct revision_info *then = find_before(history, at_ms);
         ret_choices[i] = (struct rollback_choice){0};
-        if (service_runs_once(&services[i], &services[i].spec, services, n) ||
+        if (run_once_applies_to_service(&services[i], &services[i].spec, services, n) ||
             (then && then->completed && spec_may_be_one_shot(&services[i].spec)))
             continue;
         if (last_deploy_ms(history, INT64_MAX) < at_ms ||

@@ -5,8 +5,8 @@
 #include "base/time/clock.h"
 #include "cli/common/commands.h"
 #include "cli/common/swap_options.h"
-#include "cli/machine/add_from_backup.h"
-#include "cli/machine/cluster_file_apply.h"
+#include "cli/machine/add_restore.h"
+#include "cli/machine/apply_steps.h"
 #include "cli/machine/node_flags.h"
 #include "cli/machine/offline_bundle.h"
 #include "cli/machine/remove.h"
@@ -69,7 +69,7 @@ static int add_hosts(struct cluster_access *a, const struct add_options *o, int 
     cleanup_fleet struct fleet fleet = {0};
     cleanup_restore_request struct cluster_restore_request request = {0};
     int64_t begun_ms = clock_boot_ms();
-    if (o->swap && swap_size_parse(o->swap, &(int64_t){0}, err) < 0)
+    if (o->swap && swap_options_parse_size(o->swap, &(int64_t){0}, err) < 0)
         return err->code;
     int rv = fleet_init(&fleet, a->cli, &o->enroll.fleet, err);
     if (rv == 0 && o->restore.url)
@@ -101,9 +101,9 @@ static int add_bundle(struct cli *cli, struct add_options *o, const char *root, 
     cleanup_free char *path = str_printf("%s/cluster.yaml", root);
     cleanup_of(definition) struct definition d = {0};
     cleanup_cluster_access struct cluster_access a = {0};
-    if (bundle_unpack(o->bundle, o->since, root, err) < 0 ||
+    if (offline_bundle_unpack(o->bundle, o->since, root, err) < 0 ||
         (file_exists(path) && cluster_file_load(path, &d, err) < 0) ||
-        apply_open(&a, cli, &d, &o->enroll, err) < 0)
+        apply_steps_open(&a, cli, &d, &o->enroll, err) < 0)
         return err->code;
     if (n == 0 && d.machines_n == 0 && !a.cluster)
         return err_set(err, ERR_INVALID,
@@ -115,12 +115,12 @@ static int add_bundle(struct cli *cli, struct add_options *o, const char *root, 
         o->enroll.address_pool = d.settings.address_pool;
     if ((n > 0 && add_hosts(&a, o, n, words, err) < 0) ||
         (file_exists(path) && (a.cluster || n == 0) &&
-         apply_definition(&a, &rest, &(struct apply_options){.enroll = o->enroll}, err) < 0))
+         apply_steps_definition(&a, &rest, &(struct apply_options){.enroll = o->enroll}, err) < 0))
         return err->code;
     if (cli->exit_status)
         cli_warn(
             "the stack is not deployed until all machines have joined; run the same command again");
-    return cli->exit_status || o->enroll.dry_run ? 0 : bundle_deploy(cli, root, err);
+    return cli->exit_status || o->enroll.dry_run ? 0 : offline_bundle_deploy(cli, root, err);
 }
 
 static int run_add(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
@@ -148,7 +148,7 @@ static int run_add(struct cli *cli, const void *options, int words_n, char **wor
         return add_restore_open(&a, cli, &o.enroll, err) < 0
                    ? err->code
                    : add_hosts(&a, &o, words_n, words, err);
-    if (apply_open(&a, cli, &(struct definition){0}, &o.enroll, err) < 0)
+    if (apply_steps_open(&a, cli, &(struct definition){0}, &o.enroll, err) < 0)
         return a.context
                    ? err_wrap(err, "current cluster (use --context NEW-NAME to create a new one)")
                    : err->code;

@@ -7,7 +7,7 @@
 #include "base/fs/file.h"
 #include "base/os/system.h"
 #include "cli/common/cli.h"
-#include "cli/machine/embedded_scripts.h"
+#include "cli/machine/script.h"
 #include "cli/machine/ssh.h"
 
 #include <dirent.h>

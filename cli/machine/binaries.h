@@ -12,7 +12,7 @@
 #ifndef WHERRY_CLI_MACHINE_BINARIES_H
 #define WHERRY_CLI_MACHINE_BINARIES_H
 
-#include "cli/machine/parallel_fleet.h"
+#include "cli/machine/fleet.h"
 
 enum {
     OFFERS_MAX = 16,

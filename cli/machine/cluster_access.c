@@ -6,7 +6,7 @@
 #include "base/fs/file.h"
 #include "base/net/hostport.h"
 #include "cli/common/context.h"
-#include "cli/machine/embedded_scripts.h"
+#include "cli/machine/script.h"
 #include "cli/machine/ssh.h"
 #include "cli/text/secret_input.h"
 #include "cluster/rpc/client.h"

@@ -9,7 +9,7 @@
 #ifndef WHERRY_CLI_MACHINE_CLUSTER_ACCESS_H
 #define WHERRY_CLI_MACHINE_CLUSTER_ACCESS_H
 
-#include "cli/machine/parallel_fleet.h"
+#include "cli/machine/fleet.h"
 
 /* The notebook is a local file with facts about one cluster: ~/.config/wherry/machines/UUID. */
 struct notebook {

@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "base/net/hostport.h"
 #include "base/time/cron.h"
-#include "cli/common/log_history_option.h"
+#include "cli/common/log_history.h"
 #include "cli/common/swap_options.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/compose/yaml/yaml.h"
@@ -72,9 +72,9 @@ static int check_text(const char *key, const char *text, struct err *err)
     if (str_equal(key, "host"))
         return ssh_check_host(text, err);
     if (str_equal(key, "swap"))
-        return swap_size_parse(text, &number, err);
+        return swap_options_parse_size(text, &number, err);
     if (str_equal(key, "sleep_reservation"))
-        return sleep_reservation_parse(text, &number, err);
+        return swap_options_parse_reservation(text, &number, err);
     if (str_equal(key, "log_history"))
         return log_history_parse(text, &number, err);
     if (str_equal(key, "schedule") && !str_equal(text, "off"))

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Applies the cluster-wide parts of cluster.yaml: settings, registries and notifiers. */
-#include "cli/machine/cluster_file_apply.h"
+#include "cli/machine/apply_steps.h"
 
 #include "base/base.h"
 #include "base/digest.h"
 #include "cli/cluster/notify.h"
-#include "cli/common/log_history_option.h"
+#include "cli/common/log_history.h"
 #include "cli/common/swap_options.h"
 #include "cli/compose/compose_reader.h"
 #include "store/network/encryption.h"
@@ -59,7 +59,7 @@ static bool is_new_secret(const struct cluster_access *a, const char *object, co
 
 static bool setting(struct applying *p, const char *name, const char *now, const char *wanted)
 {
-    return wanted && differ(now, wanted) && apply_step(p, "update", "setting", name, wanted);
+    return wanted && differ(now, wanted) && apply_steps_print(p, "update", "setting", name, wanted);
 }
 
 static int set_sleep_reservation(struct applying *p, int64_t now, struct cluster_set_request *r,
@@ -67,7 +67,7 @@ static int set_sleep_reservation(struct applying *p, int64_t now, struct cluster
 {
     const char *given = p->definition->settings.sleep_reservation;
     int64_t percent = 0;
-    if (given && sleep_reservation_parse(given, &percent, err) < 0)
+    if (given && swap_options_parse_reservation(given, &percent, err) < 0)
         return err->code;
     cleanup_free char *was = str_printf("%" PRId64 "%%", now ? now : SLEEP_RESERVATION_DEFAULT);
     cleanup_free char *wanted = given ? str_printf("%" PRId64 "%%", percent) : NULL;
@@ -171,7 +171,7 @@ static int set_registry(struct applying *p, const struct registry_spec *s,
     mention(&what, r.set_plain_http, "plain_http");
     mention(&what, r.set_ca, "ca");
     if (what.len == 0 ||
-        !apply_step(p, now->name ? "update" : "add", "registry", s->name, what.data))
+        !apply_steps_print(p, now->name ? "update" : "add", "registry", s->name, what.data))
         return 0;
     if (change(p, "registry.set", &r, err) < 0)
         return err_wrap(err, "%.100s", object);
@@ -192,7 +192,7 @@ static int set_registries(struct applying *p, struct err *err)
             k++;
         if (k < d->registries_n)
             found[k] = &all.registries[i];
-        else if (apply_surplus(p, "registry", name))
+        else if (apply_steps_surplus(p, "registry", name))
             rv = change(p, "registry.remove", &(struct name_request){name}, err);
     }
     for (size_t k = 0; k < d->registries_n && rv == 0; k++)
@@ -248,7 +248,8 @@ static int set_notifier(struct applying *p, const struct notifier_spec *s,
     if (what.len > 0 && missing)
         return err_set(err, ERR_INVALID, "changing %s requires its URL and secret: set %.60s",
                        object, missing);
-    if (what.len == 0 || !apply_step(p, now ? "update" : "add", "notifier", s->name, what.data))
+    if (what.len == 0 ||
+        !apply_steps_print(p, now ? "update" : "add", "notifier", s->name, what.data))
         return 0;
     if (change(p, "notify.add", &r, err) < 0)
         return err_wrap(err, "%s", object);
@@ -270,7 +271,7 @@ static int set_notifiers(struct applying *p, struct err *err)
             k++;
         if (k < d->notifiers_n)
             found[k] = &all.notifiers[i];
-        else if (apply_surplus(p, "notifier", name))
+        else if (apply_steps_surplus(p, "notifier", name))
             rv = change(p, "notify.remove", &(struct name_request){name}, err);
     }
     for (size_t k = 0; k < d->notifiers_n && rv == 0; k++)
@@ -278,7 +279,7 @@ static int set_notifiers(struct applying *p, struct err *err)
     return rv;
 }
 
-int apply_settings(struct applying *p, struct err *err)
+int apply_steps_settings(struct applying *p, struct err *err)
 {
     return set_cluster(p, err) < 0 || set_registries(p, err) < 0 ? err->code
                                                                  : set_notifiers(p, err);

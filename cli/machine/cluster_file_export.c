@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* machine export: write the cluster.yaml of an existing cluster. */
-#include "cli/machine/cluster_file_apply.h"
+#include "cli/machine/apply_steps.h"
 
 #include "base/base.h"
-#include "cli/common/log_history_option.h"
+#include "cli/common/log_history.h"
 #include "cli/machine/node_flags.h"
 #include "cli/machine/ssh.h"
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh
-# Comes before local.sh and remote.sh; embedded_scripts.h says how their steps are called and answer.
+# Comes before local.sh and remote.sh; script.h says how their steps are called and answer.
 set -ef
 umask 022
 export LC_ALL=C DEBIAN_FRONTEND=noninteractive

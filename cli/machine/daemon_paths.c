@@ -2,7 +2,7 @@
 #include "cli/machine/daemon_paths.h"
 
 #include "base/base.h"
-#include "cli/machine/embedded_scripts.h"
+#include "cli/machine/script.h"
 #include "node/node.h"
 
 #include <unistd.h>

@@ -7,14 +7,14 @@
 #include "cli/common/cli.h"
 #include "cli/common/image_transfer.h"
 #include "cli/container/untar.h"
-#include "cli/machine/embedded_scripts.h"
-#include "cli/machine/offline_bundle_delta.h"
+#include "cli/machine/bundle_delta.h"
+#include "cli/machine/script.h"
 #include "cli/service/project.h"
 
 #include <errno.h>
 #include <fcntl.h>
 
-int bundle_unpack(const char *path, const char *since, const char *root, struct err *err)
+int offline_bundle_unpack(const char *path, const char *since, const char *root, struct err *err)
 {
     cleanup_free char *format = str_printf("%s/format", root);
     cleanup_buf struct buf text = BUF_INIT;
@@ -23,7 +23,7 @@ int bundle_unpack(const char *path, const char *since, const char *root, struct 
     if (fd < 0)
         return err_errno(err, errno, "open %.150s", path);
     if (file_mkdirs(root, 0700, err) < 0 ||
-        (bundle_is_delta(fd) && bundle_delta_apply(path, since, root, &made, err) < 0))
+        (bundle_delta_detect(fd) && bundle_delta_apply(path, since, root, &made, err) < 0))
         return err->code;
     if (untar(made < 0 ? fd : made, root, ".", false, err) < 0)
         return err_wrap(err,
@@ -71,7 +71,7 @@ static int check_mounts(const struct spec *spec, const char *root, struct err *e
     return 0;
 }
 
-int bundle_deploy(struct cli *cli, const char *root, struct err *err)
+int offline_bundle_deploy(struct cli *cli, const char *root, struct err *err)
 {
     cleanup_free char *path = str_printf("%s/stack", root);
     cleanup_buf struct buf bytes = BUF_INIT;

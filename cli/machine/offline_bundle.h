@@ -25,12 +25,12 @@ struct err;
 #define BUNDLE_SINCE_HELP "base of a delta bundle, if it is not in the same directory"
 
 /* Unpack the bundle at @path into the directory @root, and verify its checksums. For a delta bundle
- * (offline_bundle_delta.h), @since is the path of its base bundle, or NULL to look for the base
+ * (bundle_delta.h), @since is the path of its base bundle, or NULL to look for the base
  * beside @path. */
-int bundle_unpack(const char *path, const char *since, const char *root, struct err *err);
+int offline_bundle_unpack(const char *path, const char *since, const char *root, struct err *err);
 
 /* Load the images of the bundle that is unpacked in @root, deploy its stack, and wait until the
  * stack runs. */
-int bundle_deploy(struct cli *cli, const char *root, struct err *err);
+int offline_bundle_deploy(struct cli *cli, const char *root, struct err *err);
 
 #endif

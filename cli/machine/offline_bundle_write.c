@@ -10,9 +10,9 @@
 #include "cli/common/commands.h"
 #include "cli/common/image_transfer.h"
 #include "cli/machine/binaries.h"
+#include "cli/machine/bundle_delta.h"
 #include "cli/machine/cluster_file.h"
-#include "cli/machine/embedded_scripts.h"
-#include "cli/machine/offline_bundle_delta.h"
+#include "cli/machine/script.h"
 #include "cli/mounts/local_mounts_internal.h"
 #include "cli/service/project.h"
 #include "cli/text/part_file.h"
@@ -242,7 +242,7 @@ static int write_whole(const char *root, int fd, struct err *err)
 static int write_difference(const char *root, const char *since, int fd, struct err *err)
 {
     cleanup_close int whole = -1;
-    if (bundle_nameless_file(root, &whole, err) < 0 || write_whole(root, whole, err) < 0)
+    if (bundle_delta_nameless_file(root, &whole, err) < 0 || write_whole(root, whole, err) < 0)
         return err->code;
     return bundle_delta_write(whole, since, fd, err);
 }
@@ -275,7 +275,7 @@ static int check_base(const char *since, const char *output, struct err *err)
                        "cannot overwrite %.100s, which is needed to unpack the new bundle: choose "
                        "another output name with -o",
                        since);
-    if (bundle_is_delta(fd))
+    if (bundle_delta_detect(fd))
         return err_set(err, ERR_INVALID,
                        "%.100s is itself a delta bundle: pass the last full bundle to --since",
                        since);

@@ -10,8 +10,8 @@
 #ifndef WHERRY_CLI_MACHINE_OS_REBOOT_H
 #define WHERRY_CLI_MACHINE_OS_REBOOT_H
 
-#include "cli/machine/os_ab_partitions.h"
-#include "cli/machine/upgrade_task_hold.h"
+#include "cli/machine/os_slots.h"
+#include "cli/machine/task_hold.h"
 
 /* The row for --trial-timeout in an option table. @type is the struct of the command's options, and
  * must have a member `trial_ms`. */
@@ -21,7 +21,7 @@
 
 struct os_reboot {
     struct cluster_access *access;
-    /* Keeps the node's tasks from failing over during the reboot (upgrade_task_hold.h). It is NULL
+    /* Keeps the node's tasks from failing over during the reboot (task_hold.h). It is NULL
      * if the node is down; the cluster then handles the tasks as usual. */
     struct task_hold *hold;
     const struct service_list_reply *before; /* the services that the drain must keep healthy */

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/container/architecture.h"
 #include "base/fs/file.h"
-#include "cli/machine/embedded_scripts.h"
 #include "cli/machine/os_reboot.h"
+#include "cli/machine/script.h"
 #include "cli/machine/ssh.h"
 
 #include <errno.h>

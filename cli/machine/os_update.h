@@ -7,7 +7,7 @@
  * avoid a useless upload.
  *
  * Call os_update_open() once, and then os_update_stage() and os_update_install() for each node. A
- * slot is one of a node's two A/B system partitions (os_ab_partitions.h). os_reboot.h boots the new
+ * slot is one of a node's two A/B system partitions (os_slots.h). os_reboot.h boots the new
  * system.
  */
 #ifndef WHERRY_CLI_MACHINE_OS_UPDATE_H

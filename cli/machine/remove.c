@@ -2,9 +2,9 @@
 #include "cli/machine/remove.h"
 
 #include "base/base.h"
-#include "cli/machine/embedded_scripts.h"
-#include "cli/machine/node_identity_check.h"
-#include "cli/machine/replicated_volume_safety.h"
+#include "cli/machine/copy_safety.h"
+#include "cli/machine/impostor.h"
+#include "cli/machine/script.h"
 #include "cli/machine/ssh.h"
 #include "cli/text/confirm.h"
 #include "cli/text/table.h"

@@ -3,12 +3,12 @@
 
 #include "base/base.h"
 #include "base/time/clock.h"
-#include "cli/machine/embedded_scripts.h"
-#include "cli/machine/replicated_volume_safety.h"
+#include "cli/machine/copy_safety.h"
+#include "cli/machine/script.h"
 #include "cli/machine/ssh.h"
-#include "cli/machine/upgrade_task_hold.h"
-#include "cli/resource/volume_replicated.h"
-#include "store/storage/replica_volume_location.h"
+#include "cli/machine/task_hold.h"
+#include "cli/resource/volume_copies.h"
+#include "store/storage/slot_data.h"
 #include "store/storage/storage.h"
 
 #include <unistd.h>
@@ -139,7 +139,7 @@ int restart_safety_await_copies(struct machine *m, struct err *err)
             return 0;
         cleanup_buf struct buf state = BUF_INIT;
         buf_printf(&state, "volume %s (", busy->name);
-        volume_put_copies(&busy->copies, &state);
+        volume_copies_put(&busy->copies, &state);
         if (!str_equal(shown, state.data)) {
             free(shown);
             shown = buf_take(&state);

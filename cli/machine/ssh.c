@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/net/hostport.h"
-#include "cli/machine/embedded_scripts.h"
+#include "cli/machine/script.h"
 #include "cli/text/secret_input.h"
 
 #include <ctype.h>

@@ -9,7 +9,7 @@
 #ifndef WHERRY_CLI_MACHINE_SSH_H
 #define WHERRY_CLI_MACHINE_SSH_H
 
-#include "cli/machine/parallel_fleet.h"
+#include "cli/machine/fleet.h"
 
 /* Fail with ERR_INVALID unless @host has the form [USER@]HOST[:PORT], so that ssh cannot mistake it
  * for an option. */

@@ -6,13 +6,13 @@
 #include "cli/common/commands.h"
 #include "cli/machine/binaries.h"
 #include "cli/machine/cluster_access.h"
-#include "cli/machine/node_requirements.h"
 #include "cli/machine/offline_bundle.h"
 #include "cli/machine/os_reboot.h"
 #include "cli/machine/os_update.h"
+#include "cli/machine/requirements.h"
 #include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
-#include "cli/machine/upgrade_task_hold.h"
+#include "cli/machine/task_hold.h"
 
 enum {
     STEADY_MS = 3000,
@@ -287,8 +287,9 @@ static int find_programs(const struct upgrade_options *o, const char *root, stru
     if (o->programs.from)
         return err_set(err, ERR_INVALID,
                        "--from cannot be used with a bundle, which contains its own binaries");
-    return bundle_unpack(o->bundle, o->since, root, err) < 0 ? err->code
-                                                             : binaries_open(root, ret, err);
+    return offline_bundle_unpack(o->bundle, o->since, root, err) < 0
+               ? err->code
+               : binaries_open(root, ret, err);
 }
 
 static int find_source(struct upgrade *u, const char *root, struct err *err)

@@ -18,7 +18,7 @@
 #define WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_INTERNAL_H
 
 #include "cli/common/files_scan.h"
-#include "cli/compose/compose_mount_paths.h"
+#include "cli/compose/compose_source.h"
 #include "cli/mounts/local_mounts.h"
 
 enum source_kind {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decides which mounted paths stay in place, and scans the others for upload. */
 #include "base/base.h"
-#include "cli/common/detect_lfs_and_sops_files.h"
+#include "cli/common/placeholder_files.h"
 #include "cli/mounts/local_mounts_internal.h"
 
 #include <fnmatch.h>

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
-#include "cli/import/external_commands.h"
+#include "cli/import/import_command.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -7,11 +7,11 @@
 #include "cli/compose/compose_reader.h"
 #include "cli/container/container.h"
 #include "cli/resource/volume_abandon.h"
-#include "cli/resource/volume_across_nodes.h"
-#include "cli/resource/volume_anonymous.h"
+#include "cli/resource/volume_address.h"
+#include "cli/resource/volume_copies.h"
 #include "cli/resource/volume_copy.h"
-#include "cli/resource/volume_move_restore.h"
-#include "cli/resource/volume_replicated.h"
+#include "cli/resource/volume_replacement.h"
+#include "cli/resource/volume_slots.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 #include "store/replication/replication_text.h"
@@ -92,7 +92,7 @@ static void print_volumes(struct cli *cli, const struct volume_list_reply *reply
     for (size_t i = 0; i < reply->volumes_n; i++) {
         cleanup_buf struct buf copies = BUF_INIT;
         add_volume(&table, &reply->volumes[i]);
-        volume_put_copies(&reply->volumes[i].copies, &copies);
+        volume_copies_put(&reply->volumes[i].copies, &copies);
         if (replicated)
             table_add(&table, copies.data);
     }
@@ -109,7 +109,7 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
     (void)words_n;
     (void)words;
     int rv = o->node ? cli_call_within(cli, "volume.list", &request, &reply, WAIT_MS, err)
-                     : volume_list_cluster(cli, &reply, err);
+                     : volume_address_list_cluster(cli, &reply, err);
     if (rv < 0 || cli_filter(cli, "volume.list", &reply, err) < 0)
         return err->code;
     print_volumes(cli, &reply);
@@ -149,7 +149,7 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
     int rv = 0;
     for (int i = 0; i < words_n && rv == 0; i++) {
         cleanup_volume_address struct volume_address volume =
-            volume_resolve(cli, o->node, words[i]);
+            volume_address_resolve(cli, o->node, words[i]);
         struct volume_info *known = &volume.known;
         if (!o->node && known->home && *str_or_empty(known->status)) { /* it cannot be asked */
             record_copy(&volume_info_type, known, &LIST_ADD(all.volumes));
@@ -271,7 +271,7 @@ static int suggest_node(struct cli *cli, const char *name, int rv, struct err *e
     cleanup_of(volume_list_reply) struct volume_list_reply all = {0};
     const struct err failed = *err;
     struct err ignored;
-    volume_list_cluster(cli, &all, &ignored);
+    volume_address_list_cluster(cli, &all, &ignored);
     for (size_t i = 0; i < all.volumes_n; i++)
         if (str_equal(all.volumes[i].name, name) && *str_or_empty(all.volumes[i].node))
             /* Without an object, advice.h adds nothing to this. */
@@ -293,10 +293,10 @@ static int remove_volume(struct cli *cli, const struct volume_options *o, char *
     int rv = cli_call_within(cli, "volume.remove", &request, &reply, WAIT_MS, err);
     if (o->node || (rv < 0 && rv != ERR_NOTFOUND && rv != ERR_UNSUPPORTED))
         return rv;
-    if (!volume_locate(cli, name, &known))
+    if (!volume_address_locate(cli, name, &known))
         return rv < 0 ? suggest_node(cli, name, rv, err) : 0;
     if (str_equal(known.copies.state, COPIES_REMOVING)) {
-        volume_await_removal(cli, name);
+        volume_copies_await_removal(cli, name);
         return rv;
     }
     if (rv == 0) {

@@ -7,11 +7,11 @@
 #include "base/fs/fileset.h"
 #include "base/reason.h"
 #include "cli/container/container.h"
-#include "cli/resource/volume_across_nodes.h"
-#include "cli/resource/volume_anonymous.h"
+#include "cli/resource/volume_address.h"
+#include "cli/resource/volume_slots.h"
 #include "cluster/api/api_offsite_restore.h"
 #include "store/replication/replication_text.h"
-#include "store/storage/replica_volume_location.h"
+#include "store/storage/slot_data.h"
 
 enum {
     INSPECT_MS = 120000,
@@ -341,7 +341,7 @@ static int abandon(const struct abandoning *a, const char *name, struct err *err
     if (strchr(name, ':'))
         return abandon_file(a, name, err);
     cleanup_volume_address struct volume_address volume =
-        volume_resolve(a->cli, a->options->node, name);
+        volume_address_resolve(a->cli, a->options->node, name);
     if (volume.known.name)
         return abandon_volume(a, &volume.known, err);
     if (volume_slots_is_service(a->cli, name))

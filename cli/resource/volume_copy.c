@@ -9,8 +9,8 @@
 #include "cli/container/container.h"
 #include "cli/container/container_job.h"
 #include "cli/container/pieces.h"
-#include "cli/resource/volume_across_nodes.h"
-#include "cli/resource/volume_move_restore.h"
+#include "cli/resource/volume_address.h"
+#include "cli/resource/volume_replacement.h"
 #include "cli/text/part_file.h"
 #include "cli/text/units.h"
 
@@ -65,7 +65,7 @@ static int unpack(struct cli *cli, const char *node, char *volume, int fd, bool 
         return rv;
     const struct volume_replace_request by_cluster = {
         .node = TEXT(node), .volume = volume, .upload = upload, .digest = digest, .force = replace};
-    if (volume_replace_by_cluster(cli, &by_cluster, &rv, err))
+    if (volume_replacement_request(cli, &by_cluster, &rv, err))
         return rv;
     struct volume_copy_request request = {.node = TEXT(node),
                                           .volume = volume,
@@ -117,7 +117,7 @@ static int run_backup(struct cli *cli, const void *options, int words_n, char **
 {
     struct copy_options routed = *(const struct copy_options *)options;
     cleanup_volume_address struct volume_address volume =
-        volume_resolve(cli, routed.node, words[0]);
+        volume_address_resolve(cli, routed.node, words[0]);
     const struct copy_options *o = &routed;
     routed.node = volume.node;
     char size[UNITS_TEXT];
@@ -219,7 +219,7 @@ int volume_restore_archive(struct cli *cli, const char *on_node, bool force, cha
 {
     struct copy_options routed = {.node = on_node, .force = force};
     cleanup_volume_address struct volume_address volume =
-        volume_resolve(cli, routed.node, words[0]);
+        volume_address_resolve(cli, routed.node, words[0]);
     const struct copy_options *o = &routed;
     routed.node = volume.node;
     cleanup_close int opened = -1;
@@ -235,7 +235,7 @@ int volume_restore_archive(struct cli *cli, const char *on_node, bool force, cha
     }
     const struct volume_info *known = &volume.known;
     cleanup_free char *meant = NULL;
-    bool is_new = !known->name && volume_is_new(cli, words[0], &meant);
+    bool is_new = !known->name && volume_address_is_new(cli, words[0], &meant);
     bool home_down = known->home && str_equal(known->status, VOLUME_NODE_DOWN);
     if (home_down && str_equal(volume.node, known->node))
         return explain_down_home(known, err);

@@ -3,9 +3,9 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "cli/resource/volume_across_nodes.h"
-#include "cli/resource/volume_anonymous.h"
-#include "cli/resource/volume_move_restore.h"
+#include "cli/resource/volume_address.h"
+#include "cli/resource/volume_replacement.h"
+#include "cli/resource/volume_slots.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
@@ -29,7 +29,7 @@ static int list_old(struct cli *cli, const struct old_options *o, const char *na
     cleanup_of(volume_list_reply) struct volume_list_reply all = {0};
     const struct volume_request request = {.node = o->node};
     const int rv = o->node ? cli_call_within(cli, "volume.list", &request, &all, DISK_WORK_MS, err)
-                           : volume_list_cluster(cli, &all, err);
+                           : volume_address_list_cluster(cli, &all, err);
     for (size_t i = 0; i < all.volumes_n; i++)
         if (*str_or_empty(all.volumes[i].old.reason) &&
             (!name || str_equal(all.volumes[i].name, name)))
@@ -119,7 +119,7 @@ static int run_old_restore(struct cli *cli, const void *options, int words_n, ch
                        "cannot restore the old data, because it was in no volume, or its service "
                        "was removed: name a volume to restore into, or deploy that service again");
     if (cli_call(cli, "volume.replace", &request, &started, err) < 0 ||
-        volume_await_replacement(cli, &started, err) < 0)
+        volume_replacement_await(cli, &started, err) < 0)
         return err->code;
     printf("Restored the data of %s on %s, which is kept too.\n", v.name, v.node);
     return 0;

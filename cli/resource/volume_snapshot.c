@@ -5,9 +5,9 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/container/container.h"
-#include "cli/resource/volume_across_nodes.h"
+#include "cli/resource/volume_address.h"
 #include "cli/resource/volume_copy.h"
-#include "cli/resource/volume_move_restore.h"
+#include "cli/resource/volume_replacement.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
@@ -28,7 +28,8 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
                       struct err *err)
 {
     const struct snapshot_options *o = options;
-    cleanup_volume_address struct volume_address volume = volume_resolve(cli, o->node, words[0]);
+    cleanup_volume_address struct volume_address volume =
+        volume_address_resolve(cli, o->node, words[0]);
     struct snapshot_request request = {.node = volume.node,
                                        .volume = volume.name,
                                        .name = words_n > 1 ? words[1] : NULL,
@@ -100,7 +101,7 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 {
     const struct snapshot_options *o = options;
     cleanup_volume_address struct volume_address volume =
-        volume_resolve(cli, o->node, words_n > 0 ? words[0] : "");
+        volume_address_resolve(cli, o->node, words_n > 0 ? words[0] : "");
     struct snapshot_request request = {.node = volume.node,
                                        .volume = words_n > 0 ? volume.name : NULL};
     struct snapshot_list_reply reply;
@@ -132,7 +133,8 @@ static const struct command snapshot_ls = {
 static int run_rm(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     const struct snapshot_options *o = options;
-    cleanup_volume_address struct volume_address volume = volume_resolve(cli, o->node, words[0]);
+    cleanup_volume_address struct volume_address volume =
+        volume_address_resolve(cli, o->node, words[0]);
     for (int i = 1; i < words_n; i++) {
         struct snapshot_request request = {
             .node = volume.node, .volume = volume.name, .name = words[i]};
@@ -160,7 +162,8 @@ static int run_restore(struct cli *cli, const void *options, int words_n, char *
                        struct err *err)
 {
     const struct snapshot_options *o = options;
-    cleanup_volume_address struct volume_address volume = volume_resolve(cli, o->node, words[0]);
+    cleanup_volume_address struct volume_address volume =
+        volume_address_resolve(cli, o->node, words[0]);
     struct snapshot_request request = {
         .node = volume.node, .volume = volume.name, .name = words[1]};
     struct empty reply;
@@ -168,7 +171,7 @@ static int run_restore(struct cli *cli, const void *options, int words_n, char *
     const struct volume_replace_request by_cluster = {
         .node = volume.node, .volume = volume.name, .snapshot = words[1], .force = true};
     int rv;
-    if (!volume_replace_by_cluster(cli, &by_cluster, &rv, err))
+    if (!volume_replacement_request(cli, &by_cluster, &rv, err))
         rv = cli_call_within(cli, "snapshot.restore", &request, &reply, WAIT_MS, err);
     if (rv == 0)
         printf("Restored volume %s from snapshot %s. The snapshot is kept.\n", volume.name,

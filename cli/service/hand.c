@@ -9,10 +9,10 @@
 #include "cli/common/resolve.h"
 #include "cli/legacy/service_loop.h"
 #include "cli/mounts/edited_files.h"
-#include "cli/service/confirm_dangerous_deploy.h"
+#include "cli/service/deploy_findings.h"
+#include "cli/service/full_disk.h"
 #include "cli/service/rollout.h"
-#include "cli/service/stop_on_full_disk.h"
-#include "cli/service/wait_with_sidecars.h"
+#include "cli/service/sidecar_rollout.h"
 
 enum {
     TIMEOUT_DEFAULT_MS = 300000,
@@ -114,7 +114,7 @@ static int act_on_all(struct cli *cli, const struct hand_options *o, const char 
     cleanup_of(stack_act_reply) struct stack_act_reply done = {0};
     int rv = 0;
     if (is_stop(action))
-        stop_on_full_disks(cli, words_n, words, false, o->timeout_ms ?: TIMEOUT_DEFAULT_MS);
+        full_disk_stop(cli, words_n, words, false, o->timeout_ms ?: TIMEOUT_DEFAULT_MS);
     for (int i = 0; i < words_n && rv == 0; i++)
         rv = add_word(cli, words[i], &all, err);
     if (rv == 0 && str_equal(action, "restart"))
@@ -125,7 +125,7 @@ static int act_on_all(struct cli *cli, const struct hand_options *o, const char 
         edited_files_warn(cli, done.services[i]);
     if (rv < 0 || done.services_n == 0 || o->detach)
         return rv;
-    return rollout_wait_with_sidecars(
+    return sidecar_rollout_wait(
         cli,
         &(struct rollout_request){.filter = done.services_n == 1 ? done.services[0] : "",
                                   .names = (const char *const *)done.services,

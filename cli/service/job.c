@@ -6,7 +6,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/resolve.h"
 #include "cli/compose/compose_reader.h"
-#include "cli/service/task_history.h"
+#include "cli/service/earlier_tasks.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 

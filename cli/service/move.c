@@ -4,7 +4,7 @@
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
-#include "cli/common/task_waits_for_data.h"
+#include "cli/common/task_data.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"
 
@@ -85,7 +85,7 @@ static int look(struct moving *m, const struct task_list_reply *tasks, bool *ret
                        "%s runs on %s, but it may have lost its memory, because the move was "
                        "interrupted; see 'wherry cluster events'",
                        m->name, next->node);
-    if (held && task_is_getting_data(held) && !str_equal(held->message, m->copying)) {
+    if (held && task_data_is_on_its_way(held) && !str_equal(held->message, m->copying)) {
         free(m->copying);
         m->copying = str_copy(held->message);
         m->progress_ms = clock_boot_ms();

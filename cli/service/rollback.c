@@ -8,9 +8,9 @@
 #include "cli/common/restore_follow.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/legacy/service_loop.h"
-#include "cli/service/confirm_dangerous_deploy.h"
+#include "cli/service/deploy_findings.h"
 #include "cli/service/plan.h"
-#include "cli/service/wait_with_sidecars.h"
+#include "cli/service/sidecar_rollout.h"
 #include "cli/text/confirm.h"
 #include "store/task/run_once.h"
 
@@ -36,7 +36,7 @@ static int wait_rolled_back(struct cli *cli, const struct rollback_options *o, c
                                             .removed = true,
                                             .timeout_ms = o->timeout_ms,
                                             .what = "The rollback"};
-    return o->detach ? 0 : rollout_wait_with_sidecars(cli, &request, err);
+    return o->detach ? 0 : sidecar_rollout_wait(cli, &request, err);
 }
 
 static int roll_back_old_cluster(struct cli *cli, const struct rollback_options *o,
@@ -145,7 +145,7 @@ static int try_restores(struct cli *cli, const struct deploy_backup *backup, str
 static bool is_meant_to_run(const struct service_info *service)
 {
     return !service->removed && !service->withdrawn && !service->migration &&
-           !spec_runs_once(&service->spec);
+           !run_once_applies_to_spec(&service->spec);
 }
 
 static int wait_restored(struct cli *cli, const struct rollback_options *o, char *stack,

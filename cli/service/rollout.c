@@ -2,7 +2,7 @@
 #include "cli/service/rollout.h"
 
 #include "base/base.h"
-#include "base/legacy_errors.h"
+#include "base/legacy_reason.h"
 #include "base/reason.h"
 #include "cli/service/service_state.h"
 #include "store/spec/lifecycle.h"
@@ -66,7 +66,7 @@ static void note(const struct task_info **slot, const struct task_info *task)
 
 static bool lacks_command(const struct task_info *t)
 {
-    const int reason = legacy_task_reason(t->reason, t->message);
+    const int reason = legacy_reason_of_task(t->reason, t->message);
     return reason == REASON_COMMAND_NOT_FOUND || reason == REASON_COMMAND_NOT_EXECUTABLE;
 }
 
@@ -119,7 +119,7 @@ static void count_steady(const struct rollout *r, const struct task_info *t, boo
 static void weigh(const struct rollout *r, const struct service_info *s, const struct task_info *t,
                   bool current, struct evidence *e)
 {
-    bool ready = legacy_task_reason(t->reason, t->message) == REASON_READY;
+    bool ready = legacy_reason_of_task(t->reason, t->message) == REASON_READY;
     const int waits_for = reason_parse(t->reason);
     if ((waits_for == REASON_WAITING_FOR_DATA || waits_for == REASON_RESTORING ||
          waits_for == REASON_VOLUME_MOVING || waits_for == REASON_HELD_FOR_BACKUP ||
@@ -131,13 +131,13 @@ static void weigh(const struct rollout *r, const struct service_info *s, const s
         return;
     }
     if (t->id == 0) {
-        int reason = legacy_task_slot_reason(t->reason, t->message);
+        int reason = legacy_reason_of_slot(t->reason, t->message);
         if (reason == REASON_WAITING_FOR_SUCCESSOR)
             return; /* as every task does that is replaced */
         note(reason == REASON_WAITING_FOR_DEPENDENCY ? &e->depends : &e->unfit, t);
         return;
     }
-    if (current && legacy_task_reason(t->reason, t->message) == REASON_STOPPED &&
+    if (current && legacy_reason_of_task(t->reason, t->message) == REASON_STOPPED &&
         str_equal(t->desired, "run"))
         return;
     const bool has_failed = current && is_state(t, "failed") && str_equal(s->state, "failed");

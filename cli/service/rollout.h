@@ -18,7 +18,7 @@
  * and health do not count at all: it fails when its rollout does, or without one at the same
  * deadline.
  *
- * The node says which tasks count (store/task/task_outdated.h). A job with a schedule is done at
+ * The node says which tasks count (store/task/task_standing.h). A job with a schedule is done at
  * once, since a deploy starts none of its runs. A stopped service is done when its tasks have
  * ended, whatever had failed before.
  *

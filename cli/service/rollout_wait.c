@@ -2,7 +2,7 @@
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "cli/common/cli.h"
-#include "cli/service/failed_task_log.h"
+#include "cli/service/log_tail.h"
 #include "cli/service/rollout.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"

@@ -5,10 +5,10 @@
 #include "cli/common/commands.h"
 #include "cli/common/resolve.h"
 #include "cli/compose/compose_reader.h"
+#include "cli/service/full_disk.h"
 #include "cli/service/plan.h"
 #include "cli/service/rollout.h"
-#include "cli/service/stop_on_full_disk.h"
-#include "cli/service/wait_with_sidecars.h"
+#include "cli/service/sidecar_rollout.h"
 #include "cluster/api/api_git.h"
 
 enum {
@@ -116,7 +116,7 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 {
     const struct wait_options *o = options;
     int rv = 0, asked = 0;
-    stop_on_full_disks(cli, words_n, words, true, timeout_of(o));
+    full_disk_stop(cli, words_n, words, true, timeout_of(o));
     for (int i = 0; i < words_n && rv == 0; i++) {
         if (ask_to_remove(cli, words[i], err) == 0)
             words[asked++] = words[i];
@@ -184,14 +184,14 @@ static int scale_all(struct cli *cli, const struct wait_options *o,
     }
     if (o->detach)
         return 0;
-    return rollout_wait_with_sidecars(cli,
-                                      &(struct rollout_request){.filter = n == 1 ? names[0] : "",
-                                                                .names = names,
-                                                                .names_n = n,
-                                                                .is_scale = true,
-                                                                .timeout_ms = timeout_of(o),
-                                                                .what = "The change"},
-                                      err);
+    return sidecar_rollout_wait(cli,
+                                &(struct rollout_request){.filter = n == 1 ? names[0] : "",
+                                                          .names = names,
+                                                          .names_n = n,
+                                                          .is_scale = true,
+                                                          .timeout_ms = timeout_of(o),
+                                                          .what = "The change"},
+                                err);
 }
 
 static int run_scale(struct cli *cli, const void *options, int words_n, char **words,

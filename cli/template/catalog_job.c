@@ -9,7 +9,7 @@
  */
 #include "base/base.h"
 #include "base/fs/file.h"
-#include "base/net/proxy_variables.h"
+#include "base/net/proxy.h"
 #include "base/sandbox/sandbox.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
@@ -18,7 +18,7 @@
 #include "cli/template/catalog.h"
 #include "cli/template/catalog_cache.h"
 #include "cli/template/template.h"
-#include "cli/template/write_project.h"
+#include "cli/template/template_project.h"
 #include "cli/text/table.h"
 
 #include <errno.h>
@@ -71,9 +71,9 @@ static int put_project(const struct catalog *catalog, const struct template_requ
                        app->stack);
     if (template_take_choices(app, (const char *const *)r->domains, r->domains_n,
                               (const char *const *)r->variables, r->variables_n, err) < 0 ||
-        catalog_read(catalog, r->name, app, err) < 0 || template_prepare(app, err) < 0)
+        catalog_read(catalog, r->name, app, err) < 0 || template_project_prepare(app, err) < 0)
         return err->code;
-    template_texts(app, &compose, &env);
+    template_project_texts(app, &compose, &env);
     record_copy(&template_report_type, &app->report, &project.report);
     project.text = buf_take(&compose);
     add_project_file(&project, ".env", env.data);

@@ -4,8 +4,8 @@
 #include "base/fs/file.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
-#include "cli/compose/compose_mount_paths.h"
 #include "cli/compose/compose_reader.h"
+#include "cli/compose/compose_source.h"
 #include "cli/text/table.h"
 
 #include <dirent.h>

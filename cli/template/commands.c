@@ -2,11 +2,11 @@
 #include "cli/template/commands.h"
 
 #include "base/base.h"
-#include "base/fs/basename.h"
-#include "cli/compose/compose_in_memory.h"
+#include "base/fs/path_name.h"
+#include "cli/compose/compose_tree.h"
 #include "cli/template/catalog.h"
 #include "cli/template/template.h"
-#include "cli/template/write_project.h"
+#include "cli/template/template_project.h"
 #include "cli/text/confirm.h"
 #include "cli/text/table.h"
 
@@ -171,17 +171,17 @@ static int create_project(const struct template_options *o, const char *name, co
     struct catalog catalog;
     if (template_take_choices(app, o->domains.items, o->domains.n, o->variables.items,
                               o->variables.n, err) < 0 ||
-        template_check_directory(directory, err) < 0 || open_chosen(o, &catalog, err) < 0)
+        template_project_check_directory(directory, err) < 0 || open_chosen(o, &catalog, err) < 0)
         return err->code;
     const int rv = catalog_read(&catalog, name, app, err);
     catalog_close(&catalog);
-    if (rv < 0 || template_prepare(app, err) < 0)
+    if (rv < 0 || template_project_prepare(app, err) < 0)
         return err->code;
     for (size_t i = 0; i < app->report.warnings_n; i++)
         cli_warn("%s", app->report.warnings[i]);
     if (ask_about_risks(&app->report, o->yes, err) < 0)
         return err->code;
-    return template_write(app, directory, err);
+    return template_project_write(app, directory, err);
 }
 
 static int run_new(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
@@ -190,7 +190,7 @@ static int run_new(struct cli *cli, const void *options, int words_n, char **wor
     while (strlen(directory) > 1 && str_ends(directory, "/"))
         directory[strlen(directory) - 1] = '\0';
     cleanup_free char *real = realpath(directory, NULL);
-    cleanup_free char *stack = compose_plain_name(path_name(real ? real : directory));
+    cleanup_free char *stack = compose_tree_plain_name(path_name(real ? real : directory));
     struct app_template app = {.stack = stack};
     if (!name_is_valid(stack))
         return err_set(

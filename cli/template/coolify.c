@@ -9,7 +9,7 @@
 #include "base/text/text_file.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/template/catalog.h"
-#include "cli/template/generate_secrets.h"
+#include "cli/template/generate.h"
 #include "cli/template/template.h"
 #include "cli/template/yaml_edit.h"
 
@@ -139,10 +139,10 @@ static void on_coolify_text(void *data, struct yaml *scalar)
 static char *entry_of(const struct yaml *environment, size_t i, const char **ret_value)
 {
     if (environment->kind == YAML_MAP) {
-        *ret_value = yaml_text(environment->pairs[i].value);
+        *ret_value = yaml_edit_text(environment->pairs[i].value);
         return str_copy(environment->pairs[i].key->text);
     }
-    const char *text = str_or_empty(yaml_text(environment->items[i]));
+    const char *text = str_or_empty(yaml_edit_text(environment->items[i]));
     const char *equals = strchr(text, '=');
     *ret_value = equals ? equals + 1 : NULL;
     return str_printf("%.*s", (int)strcspn(text, "="), text);
@@ -151,8 +151,8 @@ static char *entry_of(const struct yaml *environment, size_t i, const char **ret
 static int64_t usual_port(const struct yaml *service, int64_t header_port)
 {
     const struct yaml *expose = yaml_get(service, "expose");
-    if (yaml_items(expose) == 1)
-        return strtol(str_or_empty(yaml_text(expose->items[0])), NULL, 10);
+    if (yaml_edit_items(expose) == 1)
+        return strtol(str_or_empty(yaml_edit_text(expose->items[0])), NULL, 10);
     return header_port > 0 ? header_port : 80;
 }
 
@@ -175,7 +175,7 @@ static void read_environment(struct app_template *app, const struct yaml_pair *s
                           port ? port : usual_port(service->value, header_port));
         define(app, name);
         if (environment->kind == YAML_LIST)
-            yaml_set_text(environment->items[i], name);
+            yaml_edit_set_text(environment->items[i], name);
         else
             environment->pairs[i].value->kind = YAML_NULL;
     }
@@ -185,25 +185,25 @@ static void read_environment(struct app_template *app, const struct yaml_pair *s
 static void read_contents(struct app_template *app, struct yaml *service)
 {
     const struct yaml *volumes = yaml_get(service, "volumes");
-    for (size_t i = 0; i < yaml_items(volumes); i++) {
+    for (size_t i = 0; i < yaml_edit_items(volumes); i++) {
         struct yaml *mount = volumes->items[i];
-        const char *source = str_or_empty(yaml_text(yaml_get(mount, "source")));
-        const struct yaml *content = yaml_remove(mount, "content");
-        const char *text = str_or_empty(yaml_text(content));
+        const char *source = str_or_empty(yaml_edit_text(yaml_get(mount, "source")));
+        const struct yaml *content = yaml_edit_remove(mount, "content");
+        const char *text = str_or_empty(yaml_edit_text(content));
         struct variable_use use;
-        yaml_remove(mount, "is_directory");
-        yaml_remove(mount, "isDirectory");
-        yaml_remove(mount, "mode");
+        yaml_edit_remove(mount, "is_directory");
+        yaml_edit_remove(mount, "isDirectory");
+        yaml_edit_remove(mount, "mode");
         if (!content)
             continue;
         cleanup_free char *path = str_printf("%s%s", str_starts(source, "./") ? "" : "./", source);
         template_add_file(app, source, text);
-        yaml_set_text(yaml_ensure(&app->document, mount, "source", YAML_SCALAR), path);
+        yaml_edit_set_text(yaml_edit_ensure(&app->document, mount, "source", YAML_SCALAR), path);
         while (variable_use_next(&text, &use)) {
             define(app, use.name);
             if (str_starts(use.name, "SERVICE_") && !yaml_get(service, "env_file"))
-                yaml_set_text(yaml_ensure(&app->document, service, "env_file", YAML_SCALAR),
-                              ".env");
+                yaml_edit_set_text(
+                    yaml_edit_ensure(&app->document, service, "env_file", YAML_SCALAR), ".env");
         }
     }
 }
@@ -257,22 +257,23 @@ static void coolify_read(const struct catalog *catalog, const char *file, struct
         !template_set_compose(app, text.data))
         return;
     cleanup_free char *port = header_of(text.data, "port");
-    struct yaml *services = yaml_find(app->compose, "services");
+    struct yaml *services = yaml_edit_find(app->compose, "services");
     for (size_t i = 0; i < services->n; i++)
         read_environment(app, &services->pairs[i], strtol(port, NULL, 10));
     for (size_t i = 0; i < services->n; i++) {
         struct yaml *service = services->pairs[i].value;
         read_contents(app, service);
         /* It marks a service that is meant to exit. */
-        if (str_equal(yaml_text(yaml_remove(service, "exclude_from_hc")), "true") &&
+        if (str_equal(yaml_edit_text(yaml_edit_remove(service, "exclude_from_hc")), "true") &&
             !yaml_get(service, "restart"))
-            yaml_set_text(yaml_ensure(&app->document, service, "restart", YAML_SCALAR), "no");
+            yaml_edit_set_text(yaml_edit_ensure(&app->document, service, "restart", YAML_SCALAR),
+                               "no");
     }
-    yaml_each_scalar(services, on_coolify_text, app);
+    yaml_edit_each_scalar(services, on_coolify_text, app);
     for (size_t i = 0; i < services->n; i++) {
         struct own_variables own = {app, yaml_get(services->pairs[i].value, "environment")};
         if (own.environment)
-            yaml_each_scalar(services->pairs[i].value, on_command_text, &own);
+            yaml_edit_each_scalar(services->pairs[i].value, on_command_text, &own);
     }
 }
 

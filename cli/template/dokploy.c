@@ -5,14 +5,74 @@
  * the files. The generators are those of packages/server/src/templates in Dokploy's source.
  */
 #include "base/base.h"
+#include "base/os/process.h"
 #include "base/time/clock.h"
 #include "cli/common/moment.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/template/catalog.h"
-#include "cli/template/generate_secrets.h"
+#include "cli/template/generate.h"
 #include "cli/template/template.h"
-#include "cli/template/toml.h"
 #include "cli/template/yaml_edit.h"
+
+#include <jansson.h>
+
+enum {
+    TOML_TIMEOUT_MS = 60000,
+    TOML_JSON_MAX = 8 << 20,
+    TOML_STATUS_INVALID = 65,
+};
+
+/* Before Python 3.11, tomllib was the package tomli. The Python 3.9 of macOS has it inside pip. */
+static const char toml_script[] =
+    "import importlib, json, sys\n"
+    "for name in 'tomllib', 'tomli', 'pip._vendor.tomli':\n"
+    "    try:\n"
+    "        toml = importlib.import_module(name)\n"
+    "        break\n"
+    "    except ImportError:\n"
+    "        pass\n"
+    "else:\n"
+    "    sys.exit(1)\n"
+    "try:\n"
+    "    print(json.dumps(toml.loads(sys.stdin.buffer.read().decode()), default=str))\n"
+    "except (ValueError, RecursionError) as error:\n"
+    "    print(str(error).encode('ascii', 'replace').decode())\n"
+    "    sys.exit(65)\n";
+
+/* Parse @text into *@ret, which the caller frees with json_decref(). Dates become strings. Returns
+ * ERR_INVALID with the line number of a syntax error, or ERR_UNSUPPORTED if there is no suitable
+ * python3 on PATH.
+ *
+ * Debian packages TOML libraries for C++, but none for C. The daemon is the same binary as the
+ * client, so with a C++ library every node would load libstdc++ for a command that runs once on a
+ * laptop. */
+static int toml_parse(const char *text, json_t **ret, struct err *err)
+{
+    cleanup_buf struct buf input = BUF_INIT;
+    cleanup_buf struct buf out = BUF_INIT;
+    buf_puts(&input, text);
+    /* With -I it imports nothing from the working directory, which may be a catalog. */
+    const struct process python = {
+        .argv = (const char *[]){"python3", "-I", "-c", toml_script, NULL}, .foreground = true};
+    const int status = process_communicate(
+        &python, &(struct process_io){.input = &input, .out = &out, .max_bytes = TOML_JSON_MAX},
+        &(struct process_limits){.timeout_ms = TOML_TIMEOUT_MS}, err);
+    const char *printed = str_or_empty(out.data);
+    if (status == TOML_STATUS_INVALID)
+        return err_set(err, ERR_INVALID, "invalid TOML: %.*s", (int)strcspn(printed, "\n"),
+                       printed);
+    if (status > 0 || status == ERR_NOTFOUND)
+        return err_set(err, ERR_UNSUPPORTED,
+                       "reading TOML requires python3, version 3.11 or later: install it");
+    if (status < 0)
+        return err_wrap(err, "python3");
+    json_t *root = json_loads(printed, 0, NULL);
+    if (!root)
+        return err_set(err, ERR_INVALID,
+                       "the TOML file has a NUL character, or a value that is too large");
+    *ret = root;
+    return 0;
+}
 
 #define DOKPLOY_NETWORK "dokploy-network"
 #define DOKPLOY_FILES   "../files"
@@ -297,29 +357,29 @@ static void on_dokploy_path(void *data, struct yaml *scalar)
     if (rest == scalar->text || !strchr("/:", *rest))
         return;
     cleanup_free char *text = str_printf(".%s", rest);
-    yaml_set_text(scalar, text);
+    yaml_edit_set_text(scalar, text);
 }
 
 /* Its proxy reaches services through this network, which the ingress does not need. */
 static void leave_proxy_network(struct yaml *compose)
 {
     const struct yaml *services = yaml_get(compose, "services");
-    yaml_remove(yaml_find(compose, "networks"), DOKPLOY_NETWORK);
+    yaml_edit_remove(yaml_edit_find(compose, "networks"), DOKPLOY_NETWORK);
     for (size_t i = 0; i < services->n; i++) {
-        struct yaml *networks = yaml_find(services->pairs[i].value, "networks"), *proxy = NULL;
+        struct yaml *networks = yaml_edit_find(services->pairs[i].value, "networks"), *proxy = NULL;
         bool has_default = false;
         size_t at = 0;
         for (size_t k = 0; networks && k < networks->n; k++) {
             struct yaml *name =
                 networks->kind == YAML_LIST ? networks->items[k] : networks->pairs[k].key;
-            has_default |= str_equal(yaml_text(name), "default");
-            if (str_equal(yaml_text(name), DOKPLOY_NETWORK))
+            has_default |= str_equal(yaml_edit_text(name), "default");
+            if (str_equal(yaml_edit_text(name), DOKPLOY_NETWORK))
                 proxy = name, at = k;
         }
         if (proxy && has_default)
-            yaml_remove_at(networks, at);
+            yaml_edit_remove_at(networks, at);
         else if (proxy)
-            yaml_set_text(proxy, "default");
+            yaml_edit_set_text(proxy, "default");
     }
 }
 
@@ -346,7 +406,7 @@ static void dokploy_read(const struct catalog *catalog, const char *file, struct
     for (size_t i = 0; i < json_array_size(lines); i++)
         read_env_line(&b, json_string_value(json_array_get(lines, i)));
     read_mounts(&b, json_object_get(config, "mounts"));
-    yaml_each_scalar(app->compose, on_dokploy_path, NULL);
+    yaml_edit_each_scalar(app->compose, on_dokploy_path, NULL);
     leave_proxy_network(app->compose);
     json_decref(lines);
     json_decref(b.values);

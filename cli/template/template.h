@@ -4,7 +4,7 @@
  *
  *     struct app_template app = {.stack = "blog"};
  *     catalog_read(catalog, "wordpress", &app, err);    one reader for each format (catalog.h)
- *     template_prepare(&app, err);                      (write_project.h)
+ *     template_prepare(&app, err);                      (template_project.h)
  *     template_write(&app, "blog", err);
  *     template_release(&app);
  *

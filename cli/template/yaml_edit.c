@@ -7,7 +7,7 @@
 
 static const struct yaml nowhere;
 
-struct yaml *yaml_find(const struct yaml *map, const char *key)
+struct yaml *yaml_edit_find(const struct yaml *map, const char *key)
 {
     for (size_t i = 0; map && map->kind == YAML_MAP && i < map->n; i++)
         if (str_equal(map->pairs[i].key->text, key))
@@ -15,24 +15,24 @@ struct yaml *yaml_find(const struct yaml *map, const char *key)
     return NULL;
 }
 
-const char *yaml_text(const struct yaml *node)
+const char *yaml_edit_text(const struct yaml *node)
 {
     return node && node->kind == YAML_SCALAR ? node->text : NULL;
 }
 
-size_t yaml_items(const struct yaml *node)
+size_t yaml_edit_items(const struct yaml *node)
 {
     return node && node->kind == YAML_LIST ? node->n : 0;
 }
 
-struct yaml *yaml_scalar(struct yaml_document *document, const char *text)
+struct yaml *yaml_edit_scalar(struct yaml_document *document, const char *text)
 {
     struct yaml *node = yaml_new(document, YAML_SCALAR, &nowhere);
-    yaml_set_text(node, text);
+    yaml_edit_set_text(node, text);
     return node;
 }
 
-void yaml_set_text(struct yaml *node, const char *text)
+void yaml_edit_set_text(struct yaml *node, const char *text)
 {
     char *copy = str_copy(text);
     free(node->text);
@@ -42,19 +42,19 @@ void yaml_set_text(struct yaml *node, const char *text)
     node->n = 0;
 }
 
-struct yaml *yaml_ensure(struct yaml_document *document, struct yaml *map, const char *key,
-                         enum yaml_kind kind)
+struct yaml *yaml_edit_ensure(struct yaml_document *document, struct yaml *map, const char *key,
+                              enum yaml_kind kind)
 {
-    struct yaml *value = yaml_find(map, key);
+    struct yaml *value = yaml_edit_find(map, key);
     if (value && value->kind == kind)
         return value;
-    yaml_remove(map, key);
+    yaml_edit_remove(map, key);
     value = yaml_new(document, kind, &nowhere);
-    yaml_add_pair(map, yaml_scalar(document, key), value);
+    yaml_add_pair(map, yaml_edit_scalar(document, key), value);
     return value;
 }
 
-void yaml_remove_at(struct yaml *node, size_t index)
+void yaml_edit_remove_at(struct yaml *node, size_t index)
 {
     node->n--;
     for (size_t i = index; i < node->n; i++)
@@ -64,22 +64,23 @@ void yaml_remove_at(struct yaml *node, size_t index)
             node->pairs[i] = node->pairs[i + 1];
 }
 
-struct yaml *yaml_remove(struct yaml *map, const char *key)
+struct yaml *yaml_edit_remove(struct yaml *map, const char *key)
 {
-    struct yaml *value = yaml_find(map, key);
+    struct yaml *value = yaml_edit_find(map, key);
     for (size_t i = 0; value && i < map->n; i++)
         if (map->pairs[i].value == value)
-            yaml_remove_at(map, i);
+            yaml_edit_remove_at(map, i);
     return value;
 }
 
-void yaml_each_scalar(struct yaml *node, void (*visit)(void *data, struct yaml *scalar), void *data)
+void yaml_edit_each_scalar(struct yaml *node, void (*visit)(void *data, struct yaml *scalar),
+                           void *data)
 {
-    if (yaml_text(node))
+    if (yaml_edit_text(node))
         visit(data, node);
     for (size_t i = 0; node && i < node->n; i++)
-        yaml_each_scalar(node->kind == YAML_LIST ? node->items[i] : node->pairs[i].value, visit,
-                         data);
+        yaml_edit_each_scalar(node->kind == YAML_LIST ? node->items[i] : node->pairs[i].value,
+                              visit, data);
 }
 
 bool variable_use_next(const char **text, struct variable_use *ret)

@@ -11,34 +11,34 @@
 #include "cli/compose/yaml/yaml.h"
 
 /* Return the value of @key in @map, or NULL. */
-struct yaml *yaml_find(const struct yaml *map, const char *key);
+struct yaml *yaml_edit_find(const struct yaml *map, const char *key);
 
 /* Return the text of the scalar @node, or NULL. */
-const char *yaml_text(const struct yaml *node);
+const char *yaml_edit_text(const struct yaml *node);
 
 /* Return the number of items if @node is a list, and otherwise 0. */
-size_t yaml_items(const struct yaml *node);
+size_t yaml_edit_items(const struct yaml *node);
 
 /* Return a new scalar of @document. It is written with quotes if it needs them. */
-struct yaml *yaml_scalar(struct yaml_document *document, const char *text);
+struct yaml *yaml_edit_scalar(struct yaml_document *document, const char *text);
 
 /* Turn @node into a scalar with a copy of @text. */
-void yaml_set_text(struct yaml *node, const char *text);
+void yaml_edit_set_text(struct yaml *node, const char *text);
 
 /* Return the value of @key in the mapping @map. If the value is missing or not of @kind, it is
  * first replaced with an empty node of @kind. */
-struct yaml *yaml_ensure(struct yaml_document *document, struct yaml *map, const char *key,
-                         enum yaml_kind kind);
+struct yaml *yaml_edit_ensure(struct yaml_document *document, struct yaml *map, const char *key,
+                              enum yaml_kind kind);
 
 /* Remove the item or pair at @index of @node. */
-void yaml_remove_at(struct yaml *node, size_t index);
+void yaml_edit_remove_at(struct yaml *node, size_t index);
 
 /* Remove @key from @map. Returns its value, or NULL. */
-struct yaml *yaml_remove(struct yaml *map, const char *key);
+struct yaml *yaml_edit_remove(struct yaml *map, const char *key);
 
 /* Call @visit for each scalar below @node that is not a key. */
-void yaml_each_scalar(struct yaml *node, void (*visit)(void *data, struct yaml *scalar),
-                      void *data);
+void yaml_edit_each_scalar(struct yaml *node, void (*visit)(void *data, struct yaml *scalar),
+                           void *data);
 
 /* This is one "$NAME" or "${NAME...}" in a text. */
 struct variable_use {

@@ -414,7 +414,7 @@ struct deploy_request {
     size_t keep_n;
     char *commit; /* full hash of the git commit that is deployed, for events and history */
     /* Secrets among @contents, by base, whose stored value wins
-     * (node/security/trust/keep_stored_secret_values.h). */
+     * (node/security/trust/kept_secrets.h). */
     char **kept_secrets;
     size_t kept_secrets_n;
     /* A user has marked the kept secrets, so none of them may be a setting of a chart. It only
@@ -786,8 +786,7 @@ struct restore_request {
     bool forget_homes;                    /* volumes start empty wherever they are needed first */
     bool dry_run;                         /* check everything, do nothing */
     char *site_key FIELD(.secret = true); /* keeps the certificates of sites */
-    char *old_key
-        FIELD(.secret = true); /* keeps the secrets (node/backup/state/lost_cluster_key.h) */
+    char *old_key FIELD(.secret = true);  /* keeps the secrets (node/backup/state/old_key.h) */
 } RECORD(restore_request);
 
 struct restore_reply {

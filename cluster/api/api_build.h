@@ -16,7 +16,7 @@
 #ifndef WHERRY_CLUSTER_API_API_BUILD_H
 #define WHERRY_CLUSTER_API_API_BUILD_H
 
-#include "base/dockerfile/build_recipe.h"
+#include "base/dockerfile/recipe.h"
 
 enum {
     BUILD_SILENT_MS = 60000,
@@ -63,7 +63,7 @@ struct build_find_reply {
 
 struct build_start_request {
     char *node;
-    struct build_order order; /* what to build, and how (base/dockerfile/build_recipe.h) */
+    struct build_order order; /* what to build, and how (base/dockerfile/recipe.h) */
 } RECORD(build_start_request);
 
 struct build_start_reply {

@@ -6,7 +6,7 @@
  *                     push_login_request -> empty
  *     push.offer      find out which of these layers a node has, in any compression
  *                     push_offer -> push_offer
- *     push.similar    list the chunks (base/delta/chunk_matching.h) of a stored layer that may
+ *     push.similar    list the chunks (base/delta/chunks.h) of a stored layer that may
  *                     resemble a new layer, so that only the differences need to be uploaded
  *                     push_similar_request -> push_similar_reply
  *     push.blob       verify an upload (image.upload) and keep it for a manifest

@@ -31,7 +31,7 @@ struct event_info {
     char *kind;
     char *object;
     char *text;
-    char *by; /* who made the change (store/change_author.h); "": the cluster itself, or unknown */
+    char *by;     /* who made the change (store/author.h); "": the cluster itself, or unknown */
     char *commit; /* the git commit that was deployed, if any */
     enum event_severity severity;
 } RECORD(event_info);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * api_replica_volumes - the reply of slot.list and the request of slot.act, which manage the
- * volumes that each replica has to itself (store/storage/replica_volume_location.h).
+ * volumes that each replica has to itself (store/storage/slot_data.h).
  *
  * A slot is one replica's position in a service; it stays when its task is replaced. Its slot
  * volumes are its anonymous and per-replica volumes.

@@ -20,7 +20,7 @@
 #ifndef WHERRY_CLUSTER_API_API_SITE_CERTS_H
 #define WHERRY_CLUSTER_API_API_SITE_CERTS_H
 
-#include "store/network/site_certificates.h"
+#include "store/network/certificate.h"
 
 struct issuer_request {
     /* The keys are the option names of `wherry ingress set`. An option that names a file has the

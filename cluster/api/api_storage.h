@@ -25,7 +25,7 @@ struct volume_locate_reply {
     size_t volumes_n;
     char **nodes; /* the nodes that are up and can have volumes */
     size_t nodes_n;
-    /* If the request names a volume that belongs to one replica (store/storage/locate_task_data.h),
+    /* If the request names a volume that belongs to one replica (store/storage/datasets.h),
      * this is that replica's current volume. It is kept out of @volumes for safety: a client that
      * does not find the copy that it wants to delete may delete an entry of @volumes instead. */
     struct volume_info *slot_volumes;

@@ -3,10 +3,10 @@
  * stored_project - the files and variables that a deploy from the command line has read. They are
  * stored for 'wherry checkout', and so that the web UI can deploy the project again with an edit.
  *
- * The command line collects this record (cli/compose/compose_recorded_inputs.h) and sends it with
+ * The command line collects this record (cli/compose/compose_inputs.h) and sends it with
  * the deploy. The node keeps the record encrypted (node/security/trust/project_encryption.h), and
  * gives it only to those who may read its secrets, and to the confined process that applies an edit
- * (cli/service/web_ui_edit.h). Mounted files and build contexts are not stored: an edit keeps the
+ * (cli/service/stored_update.h). Mounted files and build contexts are not stored: an edit keeps the
  * deployed mounts and images.
  */
 #ifndef WHERRY_CLUSTER_API_STORED_PROJECT_H

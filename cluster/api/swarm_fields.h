@@ -4,7 +4,7 @@
  *
  * A row is X(PATH, COMPOSE, PART...), and each of the two users of the table ignores the other's
  * column. PATH is the field's JSON path. COMPOSE is the Compose key that `wherry import` writes
- * (cli/import/swarm_to_compose.c): KEY copies the value, KEY_AS converts it, and ITEMS converts a
+ * (cli/import/swarm_file.c): KEY copies the value, KEY_AS converts it, and ITEMS converts a
  * list of objects. NO_KEY means that the import converts the field with code of its own, or leaves
  * it out. PART says how the daemon's Docker API reads and shows the field
  * (node/frontend/docker/swarm/swarm_spec_setting.h).

@@ -35,7 +35,7 @@
 #include "cluster/bus/link_meter.h"
 
 #include "base/buf.h"
-#include "cluster/listening_sockets.h"
+#include "cluster/listen_set.h"
 #include "cluster/pki/tls.h"
 #include "cluster/source.h"
 

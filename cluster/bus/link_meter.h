@@ -14,7 +14,7 @@
 #ifndef WHERRY_CLUSTER_BUS_LINK_METER_H
 #define WHERRY_CLUSTER_BUS_LINK_METER_H
 
-#include "cluster/bus/link_latency.h"
+#include "cluster/bus/bus_link.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -9,7 +9,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 
-#include "cluster/log/libraft_compat.h"
+#include "cluster/log/libraft.h"
 #include <dirent.h>
 #include <errno.h>
 #include <sys/stat.h>

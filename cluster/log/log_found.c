@@ -8,7 +8,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 
-#include "cluster/log/libraft_compat.h"
+#include "cluster/log/libraft.h"
 
 enum {
     FORMAT = 1,

@@ -15,7 +15,7 @@
 #ifndef WHERRY_CLUSTER_LOG_TRANSPORT_H
 #define WHERRY_CLUSTER_LOG_TRANSPORT_H
 
-#include "cluster/log/libraft_compat.h"
+#include "cluster/log/libraft.h"
 
 #include <stddef.h>
 

@@ -5,7 +5,7 @@
  *     consensus.c   the turn, leadership, the progress file, stop, what may be asked
  *     consensus_start.c
  *     shim.c        what stands between libraft and its raft_io: timer, disk
- *     log_terms_and_configs.c  what the log has, which libraft keeps to itself
+ *     log_mirror.c  what the log has, which libraft keeps to itself
  *     raft_ids.c    node ids and raft ids
  *     shim_promise.c   the record of what was acknowledged
  *     shim_send.c, shim_receive.c   the same for messages
@@ -14,7 +14,7 @@
  *     proposal.c     proposals: collected, batched, answered
  *     membership.c  add, assign, remove, transfer
  *     quiesce.c        no timer and no heartbeats while nothing changes
- *     slow_link_timeouts.c        longer timeouts on slow links and disks
+ *     pace.c        longer timeouts on slow links and disks
  *     ballot.c      what a candidate does when its election times out
  *     syncs.c       the syncs that block the loop: measured and announced
  *     read.c        reads: confirmed by a majority, answered once applied
@@ -27,10 +27,10 @@
 #define WHERRY_CLUSTER_RAFT_CONSENSUS_INTERNAL_H
 
 #include "cluster/log/acknowledged.h"
-#include "cluster/log/libraft_compat.h"
-#include "cluster/log/log_terms_and_configs.h"
+#include "cluster/log/libraft.h"
+#include "cluster/log/log_mirror.h"
 #include "cluster/raft/consensus.h"
-#include "cluster/raft/slow_link_timeouts.h"
+#include "cluster/raft/pace.h"
 #include "cluster/raft/sync_meter.h"
 #include "cluster/raft/syncs.h"
 
@@ -175,7 +175,7 @@ struct apply_queue {
     struct backlog_work *work; /* on the first; NULL only when there is none */
 };
 
-/* See slow_link_timeouts.h. */
+/* See pace.h. */
 struct pace {
     pace_link_cb link; /* NULL: every link is a LAN */
     void *link_arg;
@@ -422,7 +422,7 @@ bool quiesce_skips_tick(struct consensus *consensus);
 /* Before libraft gets @message. */
 void quiesce_on_message(struct consensus *consensus, const struct raft_message *message);
 
-/* slow_link_timeouts.c */
+/* pace.c */
 
 /* The slack of the link to raft id @id; 0 if it is not connected. */
 raft_time pace_slack(const struct consensus *consensus, raft_id id);

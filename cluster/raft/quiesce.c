@@ -65,7 +65,7 @@ static raft_time silence_of_leader(struct consensus *c)
     return now - since < most ? now - since : most;
 }
 
-/* The other half of the slack passes awake: see slow_link_timeouts.h. */
+/* The other half of the slack passes awake: see pace.h. */
 static raft_time patience_ms(const struct consensus *c)
 {
     const struct raft *r = &c->raft;

@@ -212,7 +212,7 @@ bool reads_are_late(struct consensus *c)
 {
     if (!c->reads_out.first)
         return false;
-    int64_t rtt_ms = consensus_majority_rtt_ms(c);
+    int64_t rtt_ms = pace_majority_rtt_ms(c);
     raft_time patience = c->raft.heartbeat_timeout + (rtt_ms > 0 ? 3 * (raft_time)rtt_ms : 0);
     return c->io.time(&c->io) - c->read_asked_at >= patience;
 }

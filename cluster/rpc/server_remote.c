@@ -19,7 +19,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/net/connection_limit.h"
-#include "cluster/listening_sockets.h"
+#include "cluster/listen_set.h"
 #include "cluster/pki/identity.h"
 #include "cluster/pki/tls.h"
 #include "cluster/source.h"

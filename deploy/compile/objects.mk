@@ -4,11 +4,11 @@
 # compiled together, in the groups that groups.awk makes. Packages, DEBUG=1 and COVERAGE=1 compile each file alone.
 
 # These have options or prerequisites of their own, or not every binary that links their neighbours wants them.
-SEPARATE = %/main.c cli/machine/embedded_scripts.c cli/os/embedded_build_files.c $(VM_SHARED)
+SEPARATE = %/main.c cli/machine/script.c cli/os/kit.c $(VM_SHARED)
 # These clash with their neighbours in ways that groups.awk cannot see, mostly through a system header.
-SEPARATE += cli/builds/project_build.c cli/container/run.c node/api/network/network_check_advice.c node/backup/offsite/restore_test.c store/spec/options.c \
-  $(addprefix runtime/,cri/pod/sandbox_files.c cri/stream/shim_connection.c image_helper/unpack/entry.c net/firewall/iptables_legacy.c net/netdev.c \
-    net/detect_incoming_requests.c net/netprobe.c net/tcp_connections.c)
+SEPARATE += cli/builds/project_build.c cli/container/run.c node/api/network/link_advice.c node/backup/offsite/restore_test.c store/spec/options.c \
+  $(addprefix runtime/,cri/pod/sandbox_files.c cri/stream/command.c image_helper/unpack/entry.c net/firewall/iptables_legacy.c net/netdev.c \
+    net/traffic_watch.c net/netprobe.c net/tcp_connections.c)
 include tests/replaced.mk
 
 GROUPED := $(filter-out $(SEPARATE),$(BASE) $(STORE) $(CLUSTER) $(SCHEDULER) $(RUNTIME) $(NODE) $(CLI) $(FETCH) $(VM_SRC) \

@@ -14,15 +14,15 @@ export ZIG_GLOBAL_CACHE_DIR = $(abspath $(MAC)/zig)
 export ZIG_LOCAL_CACHE_DIR = $(ZIG_GLOBAL_CACHE_DIR)
 
 # Of the daemon's own files the client has none. The files in this directory stand in for their namesakes in base/.
-CLIENT_LEFT_OUT = %/main.c cli/web_ui_deploy.c cli/template/catalog_job.c $(addprefix cli/git/,dockerfile_project.c git_fetch.c poll_and_deploy_job.c git_sandbox.c git_prepare_checkout.c) \
-  base/sandbox/% base/tree/tree_% base/tree/changed_blocks.c base/dockerfile/copy_staging.c base/offsite/offsite_ssh.c \
-  $(patsubst %,base/%.c,log log_writer mem_tune net/connection_limit net/proxy_variables os/release_fds_on_exit os/mem_lock os/sd_notify os/user_namespace) \
+CLIENT_LEFT_OUT = %/main.c cli/web_ui_deploy.c cli/template/catalog_job.c $(addprefix cli/git/,dockerfile_project.c git_fetch.c poll_and_deploy_job.c git_sandbox.c git_tree.c) \
+  base/sandbox/% base/tree/tree_% base/tree/file_blocks.c base/dockerfile/staging.c base/offsite/offsite_ssh.c \
+  $(patsubst %,base/%.c,log log_writer mem_tune net/connection_limit net/proxy os/fd_release os/mem_lock os/sd_notify os/user_namespace) \
   $(wildcard $(addprefix base/*/,$(notdir $(wildcard deploy/macos/*.c))))
 CLIENT_STORE = git/git_source feature_level_of_state model network/encryption network/forward_auth network/host_ports network/route network/service_names \
-  network/task_network offsite/database_backup_advice offsite/detect_database resource_owner secret/secret_variable spec/autoscale_check \
-  spec/docker_access spec/health_check spec/lifecycle spec/options spec/pod_check spec/pre_start spec/privilege \
-  spec/sleep_spec spec/stateful spec/swarm_template storage/locate_task_data storage/host_path storage/per_replica_volumes \
-  storage/replica_volume_location storage/storage task/run_once
+  network/task_network offsite/offsite_advice offsite/offsite_database owner secret/secret_variable spec/autoscale_check \
+  spec/docker_access spec/health_checks spec/lifecycle spec/options spec/pod_check spec/pre_start spec/privilege \
+  spec/sleep_spec spec/stateful spec/swarm_template storage/datasets storage/host_path storage/per_replica \
+  storage/slot_data storage/storage task/run_once
 CLIENT_SRC = $(filter-out $(CLIENT_LEFT_OUT),$(CLI) $(BASE) $(wildcard cluster/api/*.c cluster/pki/*.c cluster/rpc/client*.c \
   deploy/macos/*.c)) $(CLIENT_STORE:%=store/%.c) $(addprefix cluster/,address.c backup.c rpc/wire.c) \
   $(filter $(addprefix build/records/,base/% store/% cluster/% cli/%),$(RECORDS))
@@ -52,10 +52,10 @@ $(MAC)/$(1)/%.o: %.c deploy/macos/macos.mk | $(if $(filter linux,$(1)),,$(MAC)/l
 $(MAC)/$(1)/deploy/macos/compat.o: CLIENT_CFLAGS += -DCOMPAT_KEEP_NAMES=
 $(MAC)/$(1)/deploy/macos/system.o: $(MAC)/downloads
 $(MAC)/$(1)/deploy/macos/system.o: CLIENT_CFLAGS += -DDOWNLOADS='$$(CLIENT_DOWNLOADS)'
-$(MAC)/$(1)/cli/machine/embedded_scripts.o: $$(EMBEDDED)
-$(MAC)/$(1)/cli/machine/embedded_scripts.o: CLIENT_CFLAGS += -DEMBEDDED_SUM=$$(firstword $$(shell cat $$(EMBEDDED) | cksum))
-$(MAC)/$(1)/cli/os/embedded_build_files.o: $(O)/os-kit.tar
-$(MAC)/$(1)/cli/os/embedded_build_files.o: CLIENT_CFLAGS += -DOS_KIT='"$(O)/os-kit.tar"' -DEMBEDDED_SUM=0
+$(MAC)/$(1)/cli/machine/script.o: $$(EMBEDDED)
+$(MAC)/$(1)/cli/machine/script.o: CLIENT_CFLAGS += -DEMBEDDED_SUM=$$(firstword $$(shell cat $$(EMBEDDED) | cksum))
+$(MAC)/$(1)/cli/os/kit.o: $(O)/os-kit.tar
+$(MAC)/$(1)/cli/os/kit.o: CLIENT_CFLAGS += -DOS_KIT='"$(O)/os-kit.tar"' -DEMBEDDED_SUM=0
 
 $(MAC)/$(1)/wherry: $(MAC)/$(1)/deploy/macos/main.o $(CLIENT_SRC:%.c=$(MAC)/$(1)/%.o)
 	$$(call say,LD $$@)

@@ -32,12 +32,12 @@
 #include "node/image/local/imagejob.h"
 #include "node/image/registry/push.h"
 #include "node/security/auth/scope.h"
-#include "node/security/auth/unix_socket_peer_user.h"
+#include "node/security/auth/unix_user.h"
 #include "node/security/trust/certs.h"
 #include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 #include "node/storage/disk/copy.h"
-#include "node/storage/transfer/send_volume.h"
+#include "node/storage/transfer/volume_sender.h"
 #include "node/task/gates/restore_gate.h"
 
 enum {
@@ -461,7 +461,7 @@ void api_on_member_call(struct daemon *d, int64_t from, const void *data, size_t
              certs_on_call(d->trust->certs, from, &call, on_served, c) ||
              api_autoscale_on_call(d, &call, on_served, c) ||
              blobs_on_call(d, from, &call, on_blob, c) ||
-             transfer_on_call(d, from, &call, restore_gate_is_closed, on_blob, c))
+             volume_sender_on_call(d, from, &call, restore_gate_is_closed, on_blob, c))
         ; /* it answers */
     else if (c->caller.trusted)
         api_dispatch(c, &call);

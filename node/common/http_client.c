@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "cluster/pki/seal.h"
+#include "node/common/child.h"
 #include "node/common/daemon.h"
-#include "node/common/run_with_secret_input.h"
 
 #include <strings.h>
 

@@ -3,7 +3,7 @@
  * http_client - sends one HTTP request or one mail (SMTP) to a server outside the cluster.
  *
  * The daemon does not link libcurl. The helper program wherry-image makes the request in a sandbox
- * (runtime/image_helper/http_or_mail_request.h). It follows no redirect, and uses the HTTP proxies
+ * (runtime/image_helper/request.h). It follows no redirect, and uses the HTTP proxies
  * of the daemon's environment. Sending blocks, so do it in a background job (job.h).
  */
 #ifndef WHERRY_NODE_COMMON_HTTP_CLIENT_H

@@ -9,8 +9,8 @@
 #include "base/time/clock.h"
 #include "node/cluster/member/clock_judge.h"
 #include "node/cluster/member/pool.h"
-#include "node/host/host_self_test.h"
-#include "node/host/host_self_test_steps.h"
+#include "node/host/host_trial.h"
+#include "node/host/trial_steps.h"
 #include "node/node.h"
 #include "node/storage/disk/data_dir.h"
 #include "runtime/builder/builder.h"
@@ -23,7 +23,7 @@
 #include "runtime/net/netlink.h"
 #include "runtime/net/netname.h"
 #include "runtime/net/network.h"
-#include "runtime/net/wireguard/userspace.h"
+#include "runtime/net/wireguard/wg_userspace.h"
 #include "runtime/net/wireguard/wireguard.h"
 #include "runtime/restic/restic.h"
 #include "store/model.h"
@@ -221,7 +221,7 @@ static void check_drbd(struct host_checks *checks)
 static void check_tun(struct host_checks *checks)
 {
     struct err err;
-    if (host_trial_tun(&err) == 0)
+    if (trial_steps_tun(&err) == 0)
         return;
     const bool builds = !builder_lacks();
     const bool encrypts = wireguard_support() != WIREGUARD_KERNEL && wg_userspace_installed();

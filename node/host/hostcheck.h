@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * hostcheck - checks whether this machine has what a node needs. It is used before a daemon is
- * started, or when one does not start. It inspects the machine and runs a trial (host_self_test.h),
+ * started, or when one does not start. It inspects the machine and runs a trial (host_trial.h),
  * which leaves nothing behind except loaded modules and the AppArmor profile.
  */
 #ifndef WHERRY_NODE_HOST_HOSTCHECK_H

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "node/plan/dangerous_changes.h"
+#include "node/plan/dangers.h"
 #include "store/network/route.h"
-#include "store/offsite/detect_database.h"
+#include "store/offsite/offsite_database.h"
 
 /* --- sites ------------------------------------------------------------------------------------ */
 

@@ -2,7 +2,7 @@
 #include "node/plan/compose_settings.h"
 
 #include "base/base.h"
-#include "base/text/shorten_message.h"
+#include "base/text/str_shorten.h"
 #include "node/plan/mask_passwords.h"
 
 enum {

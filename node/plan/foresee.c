@@ -4,10 +4,10 @@
 #include "base/base.h"
 #include "node/cluster/leader/leader.h"
 #include "node/cluster/leader/steps.h"
-#include "node/plan/explain_placement.h"
-#include "node/plan/node_facts_for_plan.h"
+#include "node/plan/placement_plan.h"
+#include "node/plan/plan_facts.h"
 #include "scheduler/lookup.h"
-#include "store/storage/locate_task_data.h"
+#include "store/storage/datasets.h"
 #include "store/storage/path_writers.h"
 
 #include <sys/param.h>

@@ -32,7 +32,7 @@ bool foresee_loss(struct store *copy, int64_t node_id, size_t *work, size_t work
 /* Have @copy, a copy of what @before is now with a change applied, come to rest, and append to
  * @reply what becomes of each slot: "place", "replace" (on its member), "move", "stop", or "wait"
  * and why. Of
- * @stack alone, with what explain_placement.h adds, unless that is NULL. Returns false when it did
+ * @stack alone, with what placement_plan.h adds, unless that is NULL. Returns false when it did
  * not come to rest within bounds: what was found until then is told. Blocks; may be called from any
  * thread that owns @before and @copy.
  */

@@ -5,11 +5,11 @@
 #include "node/cluster/leader/leader.h"
 #include "node/cluster/member/members.h"
 #include "node/common/daemon.h"
-#include "node/network/mesh/nat_traversal.h"
+#include "node/network/mesh/routing.h"
 #include "scheduler/failover/patience.h"
 #include "scheduler/placement/companion.h"
 #include "scheduler/rollout/replace_task.h"
-#include "store/network/ip_families.h"
+#include "store/network/families.h"
 #include "store/replication/replication.h"
 #include "store/storage/cluster_data.h"
 

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/fs/fileset.h"
 #include "base/reason.h"
-#include "node/plan/dangerous_changes.h"
-#include "node/plan/node_loss_risks.h"
+#include "node/plan/dangers.h"
+#include "node/plan/risks.h"
 #include "store/spec/spec_change.h"
 #include "store/storage/host_path.h"
 #include "store/storage/storage.h"
@@ -59,7 +59,7 @@ static void for_each_writer(const struct plan_states *states, const char *stack,
             !task_layer_matters(&spec) || service.spec.no_affinity)
             continue;
         for (size_t k = 0; k < files->directories_n; k++)
-            if (!survival_is_mounted_over(&service.spec, files->directories[k]))
+            if (!risks_is_mounted_over(&service.spec, files->directories[k]))
                 LIST_ADD(w.exposed.directories) = str_copy(files->directories[k]);
         visit(&w, arg);
         written_files_cleanup(&w.exposed);
@@ -102,7 +102,7 @@ static bool gets_volume_over_files(const struct layer_writer *w)
     for (size_t i = 0; i < new->mounts_n; i++) {
         cleanup_free char *path = host_path_clean(new->mounts[i].target);
         if (!new->mounts[i].read_only && storage_of_mount(&new->mounts[i], NULL) != STORAGE_COPY &&
-            !survival_is_mounted_over(w->spec, path) && overlaps_written(w->files, path))
+            !risks_is_mounted_over(w->spec, path) && overlaps_written(w->files, path))
             return true;
     }
     /* Nobody sees in the file that an image has a new VOLUME, so a doubt is enough. */
@@ -110,7 +110,7 @@ static bool gets_volume_over_files(const struct layer_writer *w)
         names_include(w->files->directories, w->files->directories_n, WRITTEN_ELSEWHERE);
     for (size_t i = 0; was && is && i < is->volumes_n; i++) {
         cleanup_free char *path = host_path_clean(str_or_empty(is->volumes[i]));
-        if (!plan_facts_declares(was, path) && !survival_is_mounted_over(new, path) &&
+        if (!plan_facts_declares(was, path) && !risks_is_mounted_over(new, path) &&
             (may_be_anywhere || overlaps_written(w->files, path)))
             return true;
     }
@@ -197,7 +197,7 @@ static bool leaves_layer(struct store *store, const struct task *task, bool live
     cleanup_of(service) struct service service = {0};
     struct service *all = NULL;
     size_t n = 0;
-    if (!survival_task_counts(task) ||
+    if (!risks_task_counts(task) ||
         store_get(store, TABLE_SERVICE, task->service_id, &service) < 0 ||
         !task_layer_matters(&service.spec))
         return false;

@@ -9,7 +9,7 @@
 #ifndef WHERRY_NODE_PLAN_LAYER_PLAN_H
 #define WHERRY_NODE_PLAN_LAYER_PLAN_H
 
-#include "node/plan/node_facts_for_plan.h"
+#include "node/plan/plan_facts.h"
 #include "node/plan/storage_changes.h"
 
 struct risks;

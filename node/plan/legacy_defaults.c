@@ -7,9 +7,10 @@
 #include "store/level.h"
 #include "store/network/service_names.h"
 #include "store/spec/lifecycle.h"
+#include "store/spec/sidecars.h"
 #include "store/spec/swarm_template.h"
-#include "store/storage/locate_task_data.h"
-#include "store/storage/per_replica_volumes.h"
+#include "store/storage/datasets.h"
+#include "store/storage/per_replica.h"
 #include "store/store.h"
 
 static bool is_mounted(const struct spec *spec, const char *path)
@@ -68,8 +69,8 @@ static void drop_templates(struct deploy_request *deploy, struct deploy_reply *r
     }
 }
 
-void kept_behaviour_apply(struct store *store, struct deploy_request *deploy,
-                          struct deploy_reply *reply)
+void legacy_defaults_apply(struct store *store, struct deploy_request *deploy,
+                           struct deploy_reply *reply)
 {
     struct data_index *index = NULL;
     if (store_level(store) < SWARM_TEMPLATE_LEVEL)
@@ -108,4 +109,44 @@ void kept_behaviour_apply(struct store *store, struct deploy_request *deploy,
             life->unique_names &= old.spec.lifecycle.unique_names;
     }
     data_index_free(index);
+}
+
+void legacy_defaults_image_check(struct spec *spec, const struct spec *stored, int level)
+{
+    struct health_spec *health = &spec->health;
+    if (health_is_checked(health) || health->image_check == IMAGE_CHECK_ON)
+        return;
+    bool older = stored && stored->health.image_check == IMAGE_CHECK_UNSET &&
+                 !health_is_checked(&stored->health) && str_equal(stored->image, spec->image);
+    if (older || level == LEVEL_FIRST || mode_is_job(spec->mode)) {
+        health->image_check = IMAGE_CHECK_UNSET;
+    } else if (health->image_check == IMAGE_CHECK_UNSET) {
+        health->image_check = IMAGE_CHECK_ON;
+        health->on_unhealthy = UNHEALTHY_KEEP;
+    }
+}
+
+void legacy_defaults_fit_level(struct store *store, struct deploy_request *deploy)
+{
+    enum {
+        CONTAINER_NAME_LEVEL = 10,
+        EXPOSED_LEVEL = 10,
+        STOPS_FIRST_LEVEL = 11,
+        WANTS_REBALANCE_LEVEL = 12,
+    };
+    const int level = store_level(store);
+    for (size_t i = 0; i < deploy->services_n; i++) {
+        cleanup_of(service) struct service service = {0};
+        struct spec *spec = &deploy->services[i].spec;
+        const bool runs =
+            store_find_service(store, deploy->name, deploy->services[i].name, &service) == 0 &&
+            (!service.removed || sidecar_is_leaving(store, &service));
+        legacy_defaults_image_check(spec, runs ? &service.spec : NULL, level);
+        if (level < CONTAINER_NAME_LEVEL) /* it is still an alias in the networks */
+            free(steal(&spec->container_name));
+        while (level < EXPOSED_LEVEL && spec->exposed_n > 0)
+            free(spec->exposed[--spec->exposed_n]);
+        spec->stops_first &= level >= STOPS_FIRST_LEVEL;
+        spec->wants_rebalance &= level >= WANTS_REBALANCE_LEVEL;
+    }
 }

@@ -12,11 +12,23 @@
 
 struct deploy_reply;
 struct deploy_request;
+struct spec;
 struct store;
 
 /* Change the specs in @deploy so that existing services keep the behaviour described above. Add a
  * warning to @reply for each volume that is kept. */
-void kept_behaviour_apply(struct store *store, struct deploy_request *deploy,
-                          struct deploy_reply *reply);
+void legacy_defaults_apply(struct store *store, struct deploy_request *deploy,
+                           struct deploy_reply *reply);
+
+/* Decide whether @spec uses the HEALTHCHECK of its image if the Compose file does not say. By
+ * default the check runs, and an unhealthy task keeps running, as in Docker. But a service that was
+ * deployed before feature level 9 (store/level.h) runs without the check until its file names
+ * another image. @stored is the deployed spec, or NULL for a new service. @level is the cluster's
+ * feature level. */
+void legacy_defaults_image_check(struct spec *spec, const struct spec *stored, int level);
+
+/* Apply legacy_defaults_image_check() to each spec of @deploy, and drop the fields that the
+ * cluster's feature level does not support yet. */
+void legacy_defaults_fit_level(struct store *store, struct deploy_request *deploy);
 
 #endif

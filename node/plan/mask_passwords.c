@@ -2,7 +2,7 @@
 #include "node/plan/mask_passwords.h"
 
 #include "base/base.h"
-#include "base/text/helm_generated_secrets.h"
+#include "base/text/drawn_secret.h"
 
 enum {
     /* A shorter password is often the name of the user or the database too. */
@@ -25,7 +25,7 @@ bool variable_is_credential(const char *name, const char *value)
     for (size_t i = 0; i < ARRAY_SIZE(switches); i++)
         if (strcasecmp(value, switches[i]) == 0)
             return false;
-    return key_names_credential(name) || has_url_password(value);
+    return drawn_secret_key_is_credential(name) || has_url_password(value);
 }
 
 /* "USER:PASSWORD@HOST" with or without a scheme, or "USER:$HASH" as in htpasswd. */
@@ -38,7 +38,7 @@ static bool has_login(const char *word)
 
 static bool is_password_option(const char *word)
 {
-    return *word == '-' && (key_names_credential(word) || str_ends(word, "pass"));
+    return *word == '-' && (drawn_secret_key_is_credential(word) || str_ends(word, "pass"));
 }
 
 /* Words also end where the parts of a query or of a connection string do. */
@@ -69,7 +69,7 @@ static char *mask_repeated(const struct spec *spec, char *text)
         if (!value++ || strlen(value) < REPEATED_MIN || !strstr(text, value))
             continue;
         cleanup_free char *name = str_printf("%.*s", (int)strcspn(entry, "="), entry);
-        if (!key_names_credential(name))
+        if (!drawn_secret_key_is_credential(name))
             continue;
         struct buf masked = BUF_INIT;
         const char *rest = text;

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "base/text/shorten_message.h"
+#include "base/text/str_shorten.h"
 #include "runtime/image/format/image_name.h"
 
 static bool has_digest(const char *image)

@@ -8,7 +8,7 @@
  *     image: web@sha256:…          is one already
  *     built by the cluster         the one that the build gave
  *     same image as deployed       what was deployed stays, whatever the registry has by now
- *     pushed to the cluster        what its catalog says (image_pushed_catalog.h)
+ *     pushed to the cluster        what its catalog says (image_catalog.h)
  *     pull_policy missing          what the members have under that name, for it was loaded or
  *                                  pulled there by hand; else the registry's
  *     always, or deploy --pull     the registry's; else what the members have, with a warning

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "cluster/api/api.h"
-#include "store/resource_owner.h"
+#include "store/owner.h"
 #include "store/store.h"
 
 enum {

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "store/level.h"
+#include "store/spec/companion.h"
 #include "store/spec/one_off.h"
-#include "store/spec/runs_beside.h"
 #include "store/spec/sidecars.h"
 #include "store/store.h"
 
@@ -16,7 +16,7 @@ bool prune_spares(struct store *store, const struct service *service)
 {
     struct job_run *runs;
     size_t n;
-    if (service->removed || !spec_is_one_off(&service->spec))
+    if (service->removed || !one_off_applies(&service->spec))
         return false;
     store_list(store, TABLE_JOB_RUN, BY_SERVICE_ID, service->id, &runs, &n);
     const bool has_ended = n > 0 && runs[n - 1].state != JOB_RUNNING;

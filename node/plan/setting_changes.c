@@ -3,10 +3,10 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "base/text/helm_generated_secrets.h"
-#include "node/plan/dangerous_changes.h"
+#include "base/text/drawn_secret.h"
+#include "node/plan/dangers.h"
 #include "node/plan/mask_passwords.h"
-#include "node/plan/node_facts_for_plan.h"
+#include "node/plan/plan_facts.h"
 #include "store/secret/secret_variable.h"
 
 /* --- variables -------------------------------------------------------------------------------- */
@@ -164,7 +164,8 @@ static const char *find_misspelling(const struct deploy_files *files, const char
 {
     for (size_t i = 0; i < files->unset_n; i++) {
         const char *name = str_or_empty(files->unset[i]);
-        if (!is_file_input(name) && (!key_names_credential(name) || key_names_credential(dropped)))
+        if (!is_file_input(name) &&
+            (!drawn_secret_key_is_credential(name) || drawn_secret_key_is_credential(dropped)))
             return name;
     }
     return NULL;
@@ -202,7 +203,7 @@ static bool report_dropped(const struct stack_comparison *c, const struct stack_
                         typo, name);
         else if (is_file_input(name)
                      ? is_lost
-                     : key_names_credential(name) && is_replaced && !has_new_variable)
+                     : drawn_secret_key_is_credential(name) && is_replaced && !has_new_variable)
             dangers_add(c->plan, DEPLOY_DANGEROUS, REASON_SETTING_LOST, c->stack,
                         "%s is no longer read, and services lose values that they had when stack "
                         "%s was last deployed",
@@ -236,7 +237,7 @@ static const struct content_ref *find_version(const struct spec *spec,
 /* An encrypted env file makes a secret of each variable, also of a log level. */
 static bool holds_credential(const struct content_ref *ref)
 {
-    return !content_ref_is_variable(ref) || key_names_credential(ref->variable);
+    return !content_ref_is_variable(ref) || drawn_secret_key_is_credential(ref->variable);
 }
 
 enum secret_value {

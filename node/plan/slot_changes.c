@@ -4,12 +4,12 @@
 #include "base/base.h"
 #include "base/fs/fileset.h"
 #include "base/reason.h"
-#include "node/plan/node_facts_for_plan.h"
-#include "node/plan/node_loss_risks.h"
+#include "node/plan/plan_facts.h"
+#include "node/plan/risks.h"
 #include "node/plan/storage_changes.h"
-#include "store/offsite/detect_database.h"
-#include "store/storage/per_replica_volumes.h"
-#include "store/storage/replica_volume_location.h"
+#include "store/offsite/offsite_database.h"
+#include "store/storage/per_replica.h"
+#include "store/storage/slot_data.h"
 #include "store/storage/storage.h"
 
 #define KEEP_OR_REMOVE "copy it with 'wherry volume export' and 'import', or remove it"
@@ -28,7 +28,7 @@ static bool has_slot_volume(const struct stack_comparison *c, const struct spec 
                             const char *path, bool is_assumed)
 {
     const struct surveyed_image *image = plan_facts_any_image(c->facts, spec);
-    if (survival_is_mounted_over(spec, path))
+    if (risks_is_mounted_over(spec, path))
         return mounts_anonymous(spec, path);
     return image ? plan_facts_declares(image, path) : is_assumed;
 }
@@ -84,8 +84,8 @@ static void compare_slot_volume(const struct stack_comparison *c, const struct s
         return;
     }
     /* A tmpfs is the way to say that the files do not matter. */
-    if (!survival_is_mounted_over(spec, v->path) ||
-        (v->is_mounted && offsite_data_rank(spec, v->path) == DATA_RANK_DATABASE))
+    if (!risks_is_mounted_over(spec, v->path) ||
+        (v->is_mounted && offsite_database_rank(spec, v->path) == DATA_RANK_DATABASE))
         stack_comparison_report(
             c, level_of_loss(v), REASON_STORAGE_CHANGED, new,
             " no longer has a volume at %s; the earlier data stays in volume %s "

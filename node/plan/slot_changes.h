@@ -2,7 +2,7 @@
 /*
  * slot_changes - finds the data in slot volumes that a deploy leaves behind. Those are anonymous
  * volumes, the VOLUMEs of images, and per-replica volumes
- * (store/storage/replica_volume_location.h).
+ * (store/storage/slot_data.h).
  *
  * Pure functions; any thread that owns the states.
  */

@@ -2,8 +2,8 @@
 #include "node/plan/stack_comparison.h"
 
 #include "base/base.h"
-#include "node/plan/dangerous_changes.h"
-#include "node/plan/node_facts_for_plan.h"
+#include "node/plan/dangers.h"
+#include "node/plan/plan_facts.h"
 
 struct stack_services stack_services_read(struct store *store, const char *stack)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * stack_comparison - the services of a stack before and after a deploy, for the checks that compare
- * what their containers get (dangerous_changes.h).
+ * what their containers get (dangers.h).
  *
  * Pure functions; any thread that owns the states.
  */

@@ -22,7 +22,7 @@ struct plan_order {
     const struct change_stack_deploy *change;
     const struct deploy_request *request; /* that it was made from, or NULL */
     /* What the nodes have said, or NULL for a brief plan. With these, the last items say whether
-     * the stack survives the loss of a node (node_loss_survival.h). */
+     * the stack survives the loss of a node (survival_plan.h). */
     const struct plan_facts *facts;
     /* What is known about images, written files and secrets, also for a brief plan; or NULL. */
     const struct plan_facts *survey;

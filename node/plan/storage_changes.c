@@ -4,12 +4,12 @@
 #include "base/base.h"
 #include "base/fs/fileset.h"
 #include "base/reason.h"
-#include "node/plan/dangerous_changes.h"
-#include "node/plan/node_facts_for_plan.h"
-#include "node/plan/node_loss_risks.h"
-#include "store/offsite/detect_database.h"
-#include "store/resource_owner.h"
-#include "store/storage/locate_task_data.h"
+#include "node/plan/dangers.h"
+#include "node/plan/plan_facts.h"
+#include "node/plan/risks.h"
+#include "store/offsite/offsite_database.h"
+#include "store/owner.h"
+#include "store/storage/datasets.h"
 #include "store/storage/storage.h"
 #include "store/storage/volume_users.h"
 
@@ -199,7 +199,7 @@ static bool is_data_directory(const struct data_mount *m)
 {
     return has_image_volume(m) ||
            (*offsite_database_of_image(&m->new->spec) &&
-            offsite_data_rank(&m->new->spec, m->target) == DATA_RANK_DATABASE);
+            offsite_database_rank(&m->new->spec, m->target) == DATA_RANK_DATABASE);
 }
 
 /* The same data is at @moved now. True if the program can be expected to look there. */
@@ -237,7 +237,7 @@ static bool is_host_data(const struct data_mount *m)
     bool has_data = false;
     for (size_t i = 0; i < m->data->copies_n; i++)
         has_data |= !m->data->copies[i].is_unwritten;
-    return has_data && offsite_data_rank(&m->old->spec, m->target) != DATA_RANK_UNLIKELY;
+    return has_data && offsite_database_rank(&m->old->spec, m->target) != DATA_RANK_UNLIKELY;
 }
 
 /* Compare what is at the mount point. Returns true after a finding. */
@@ -309,7 +309,7 @@ static bool compare_image_volume(const struct data_mount *m)
         return false;
     for (size_t i = 0; i < is->volumes_n; i++) {
         cleanup_free char *path = host_path_clean(str_or_empty(is->volumes[i]));
-        if (plan_facts_declares(was, path) || survival_is_mounted_over(&m->new->spec, path))
+        if (plan_facts_declares(was, path) || risks_is_mounted_over(&m->new->spec, path))
             continue;
         cleanup_free char *from = location_at(m->c->states->before, &m->old->spec, m->target);
         cleanup_free char *place = str_printf("the new image's VOLUME at %s", path);

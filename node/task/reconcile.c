@@ -21,12 +21,12 @@
 #include "node/task/storage/kept_files.h"
 #include "node/task/storage/slot_mounts.h"
 #include "node/task/storage/slot_move.h"
+#include "node/task/storage/watch_files.h"
 #include "node/task/storage/watch_layers.h"
-#include "node/task/storage/watch_project_files.h"
-#include "node/task/storage/watch_replaced_mounts.h"
+#include "node/task/storage/watch_mounts.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
-#include "runtime/volume/project_files_copy.h"
+#include "runtime/volume/files_copy.h"
 
 enum {
     ALONE_MS = 4000, /* without a leader for so long after the start, act alone */
@@ -211,7 +211,7 @@ static void add_agent(struct reconcile *r, const struct task *task)
         log_warn("node", "task %lld has no spec", (long long)task->id);
         return;
     }
-    struct agent *a = agent_new(r->daemon, cluster_owner_of(&spec), NULL, task, &spec);
+    struct agent *a = agent_new(r->daemon, agent_owner_of_cluster(&spec), NULL, task, &spec);
     record_release(&spec_type, &spec);
     agent_list_add(&r->agents, a);
     struct found *f = take_found(r, agent_view_of(a)->id);
@@ -339,7 +339,7 @@ bool reconcile_replace(struct reconcile *r, const char *id)
     agent_on_dismissed(agent_of(r, a->task_id));
     /* The scheduler would end them only when their network is gone. */
     for (const struct agent_view *sharer = reconcile_agents(r); sharer; sharer = sharer->next)
-        if (sharer->task.network_task == a->task_id && agent_is_running(sharer) &&
+        if (sharer->task.network_task == a->task_id && agent_view_is_running(sharer) &&
             !spec_is_standalone(&sharer->spec))
             agent_on_dismissed(agent_of(r, sharer->task_id));
     reconcile_wake(r);

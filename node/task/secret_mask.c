@@ -6,7 +6,7 @@
 #include "cluster/pki/seal.h"
 #include "node/security/trust/contents.h"
 #include "runtime/container/container.h"
-#include "runtime/container/expand_variables.h"
+#include "runtime/container/container_variables.h"
 #include "runtime/container/inspect/processes.h"
 #include "store/secret/secret_variable.h"
 
@@ -272,7 +272,7 @@ int secret_mask_processes(const struct secret_mask *mask, struct runtime *rt, co
         char *command = (*ret)[i].command;
         secret_mask_text(mask, command, strlen(command) >= PROCESS_COMMAND_MAX);
     }
-    container_hide_arguments(rt, id, *ret, *ret_n);
+    container_variables_hide_arguments(rt, id, *ret, *ret_n);
     return 0;
 }
 

@@ -7,7 +7,7 @@
 #include "base/fs/file.h"
 #include "runtime/image/format/image_json.h"
 #include "runtime/image/image_store.h"
-#include "runtime/volume/project_files_sync.h"
+#include "runtime/volume/files_sync.h"
 
 #include <errno.h>
 #include <fcntl.h>

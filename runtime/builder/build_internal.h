@@ -2,19 +2,19 @@
 /*
  * build_internal - the state of a running build, shared by the files of runtime/builder.
  *
- * Images are built by buildah, in a sandbox (sandbox.h). Paths such as /work and /secrets are
+ * Images are built by buildah, in a sandbox (build_sandbox.h). Paths such as /work and /secrets are
  * inside the sandbox. A "step" is one instruction of the Dockerfile. The "order" is the request for
  * the build, and the "host" is the code that runs it (builder.h). An "input" is an image or an
  * additional context that the Dockerfile refers to. buildah does not get the user's Dockerfile, but
- * a "generated" one (generated_dockerfile.h).
+ * a "generated" one (script.h).
  */
 #ifndef WHERRY_RUNTIME_BUILDER_BUILD_INTERNAL_H
 #define WHERRY_RUNTIME_BUILDER_BUILD_INTERNAL_H
 
 #include "base/buf.h"
 #include "base/dockerfile/dockerfile.h"
+#include "runtime/builder/build_sandbox.h"
 #include "runtime/builder/builder.h"
-#include "runtime/builder/sandbox.h"
 #include "runtime/image/image.h"
 
 /* The name of the additional build context with the files that Wherry prepares, and the name of an

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
-#include "base/net/proxy_variables.h"
+#include "base/net/proxy.h"
 #include "runtime/builder/sandbox_dns.h"
 #include "runtime/builder/sandbox_egress.h"
 #include "runtime/builder/sandbox_net.h"

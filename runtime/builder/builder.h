@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * builder - build an image from a Dockerfile with buildah, in a sandbox (sandbox.h).
+ * builder - build an image from a Dockerfile with buildah, in a sandbox (build_sandbox.h).
  *
  * Base images come through this machine's image store, so buildah sees no registry and no login.
  * The result is loaded like any untrusted archive. The "order" (struct build_order) says what to
@@ -16,7 +16,7 @@
 #ifndef WHERRY_RUNTIME_BUILDER_BUILDER_H
 #define WHERRY_RUNTIME_BUILDER_BUILDER_H
 
-#include "base/dockerfile/build_recipe.h"
+#include "base/dockerfile/recipe.h"
 #include "base/net/netip.h"
 
 struct egress_rule;

@@ -4,11 +4,11 @@
  * modes. The files are staged in BUILD_FILES instead, and it copies them from there. Only buildah
  * has the files of a stage or an image, so wherry-image stages those in a stage of their own.
  */
-#include "runtime/builder/generated_dockerfile.h"
+#include "runtime/builder/script.h"
 
 #include "base/base.h"
 #include "base/dockerfile/chmod_mode.h"
-#include "base/dockerfile/copy_staging.h"
+#include "base/dockerfile/staging.h"
 #include "base/fs/file.h"
 #include "runtime/image/format/run_step_mounts.h"
 
@@ -99,7 +99,7 @@ static int put_heredocs(const struct script *s, struct copy *c, struct buf *out,
     const char *rest = c->step->rest;
     mode_t mode = S_IFREG | 0644;
     if (has_symbolic_mode(c))
-        dockerfile_chmod(c->mode, &mode);
+        chmod_mode_apply(c->mode, &mode);
     for (size_t i = 0; i < c->step->heredocs_n; i++) {
         const struct heredoc *doc = &c->step->heredocs[i];
         cleanup_free char *directory = str_printf("%s/%zu", c->path, i);
@@ -268,7 +268,7 @@ static int put_copy(struct script *s, struct copy *c, struct buf *out, struct er
                        c->step->keyword);
     if (c->mode && !*c->mode)
         free(steal(&c->mode));
-    if (c->mode && !dockerfile_chmod(c->mode, &(mode_t){0}))
+    if (c->mode && !chmod_mode_apply(c->mode, &(mode_t){0}))
         return err_set(err, ERR_INVALID, "invalid --chmod value '%.40s'", c->mode);
     c->sources_n = c->arguments.words_n - 1;
     if (c->step->heredocs_n > 0)

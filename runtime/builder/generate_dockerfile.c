@@ -11,7 +11,7 @@
  * - Of two cached layers it takes the older, which would undo a build with --no-cache. The time of
  *   the last such build is a salt too.
  */
-#include "runtime/builder/generated_dockerfile.h"
+#include "runtime/builder/script.h"
 
 #include "base/base.h"
 #include "base/fs/file.h"

@@ -3,7 +3,7 @@
  * RUN with its mounts, its network and its here-documents. What buildah cannot do is asked of
  * wherry-image, by the targets of mounts (runtime/image/format/run_step_mounts.h).
  */
-#include "runtime/builder/generated_dockerfile.h"
+#include "runtime/builder/script.h"
 
 #include "base/base.h"
 #include "base/fs/file.h"

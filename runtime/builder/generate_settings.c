@@ -6,7 +6,7 @@
  * - A stage does not inherit the arguments of the stage that it starts from.
  * - CMD and ENTRYPOINT ignore SHELL.
  */
-#include "runtime/builder/generated_dockerfile.h"
+#include "runtime/builder/script.h"
 
 #include "base/base.h"
 

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/os/process.h"
-#include "runtime/builder/sandbox.h"
+#include "runtime/builder/build_sandbox.h"
 #include "runtime/common/cgroup.h"
 #include "runtime/net/firewall/nft_table.h"
 #include "runtime/net/firewall/ruleset_match.h"

@@ -2,7 +2,7 @@
 #include "runtime/builder/sandbox_proxy.h"
 
 #include "base/base.h"
-#include "base/net/proxy_variables.h"
+#include "base/net/proxy.h"
 #include "runtime/builder/sandbox_net.h"
 
 #include <netdb.h>

@@ -8,7 +8,7 @@
 #include "runtime/bundle/device.h"
 #include "runtime/bundle/machine.h"
 #include "runtime/common/oci_json.h"
-#include "runtime/common/systemd_cgroup.h"
+#include "runtime/common/systemd.h"
 #include "runtime/image/image.h"
 
 #define SECCOMP_PROGRAM "run.oci.seccomp_bpf_data"

@@ -7,7 +7,7 @@
 #include "runtime/bundle/idmap.h"
 #include "runtime/bundle/machine.h"
 #include "runtime/bundle/rootfs.h"
-#include "runtime/common/systemd_cgroup.h"
+#include "runtime/common/systemd.h"
 
 static const char *const masked[] = {
     "/proc/acpi",

@@ -7,7 +7,7 @@
 #ifndef WHERRY_RUNTIME_BUNDLE_BUNDLE_PARTS_H
 #define WHERRY_RUNTIME_BUNDLE_BUNDLE_PARTS_H
 
-#include "base/record/key_value_pair.h"
+#include "base/record/pair.h"
 #include "runtime/bundle/bundle.h"
 
 #include <jansson.h>

@@ -2,11 +2,11 @@
 #include "runtime/bundle/container_check.h"
 
 #include "base/base.h"
+#include "base/container/container_signal.h"
 #include "base/container/option_syntax.h"
-#include "base/container/signals.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/bundle/container_spec.h"
-#include "runtime/bundle/pod_options_check.h"
+#include "runtime/bundle/pod_check.h"
 
 #include <limits.h>
 

@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "base/reason.h"
 #include "runtime/bundle/container_check.h"
-#include "runtime/bundle/container_spec_json.h"
+#include "runtime/bundle/container_json.h"
 #include "runtime/common/internal.h"
 
 #include <jansson.h>
@@ -24,7 +24,7 @@ bool container_record_id_ok(const char *id)
 int container_record_save(const char *path, const struct container_spec *spec,
                           const char *image_digest, struct err *err)
 {
-    json_t *json = container_to_json(spec, err);
+    json_t *json = container_json_write(spec, err);
     if (!json)
         return ERR_INVALID;
     json_object_set_new(json, "version", json_integer(VERSION));
@@ -69,7 +69,7 @@ int container_record_load(const struct runtime *rt, const char *id,
     int rv = container_record_read(rt, id, &json, err);
     if (rv < 0)
         return rv;
-    rv = container_from_json(json, &record.spec, &why);
+    rv = container_json_read(json, &record.spec, &why);
     if (rv == 0)
         rv = container_check(&record.spec, &why);
     if (rv == 0 && !str_equal(record.spec.id, id))

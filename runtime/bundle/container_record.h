@@ -2,7 +2,7 @@
 /*
  * container_record - a container's spec on disk, so that it can be started after any restart.
  *
- * containers/ID/spec.json: the object of container_spec_json.h, with "version" and "image_digest",
+ * containers/ID/spec.json: the object of container_json.h, with "version" and "image_digest",
  * the manifest that the image's name resolved to when the container was created.
  */
 #ifndef WHERRY_RUNTIME_BUNDLE_CONTAINER_RECORD_H

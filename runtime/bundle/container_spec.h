@@ -43,14 +43,15 @@ struct container_spec {
      * values are not stored with this spec. */
     char **env_files;
     size_t env_files_n;
-    /* Expand $(NAME) in @env, @entrypoint and @command at each start (variable_expansion.h). */
+    /* Expand $(NAME) in @env, @entrypoint and @command at each start (expansion.h). */
     bool expand;
     struct pair *facts; /* more names for @expand, which are not put into the environment */
     size_t facts_n;
     char *hostname;
     char *user;        /* "1000:1000", or names from the image's passwd; "" for the image's user */
     char *working_dir; /* "": the image's */
-    char *stop_signal; /* a signal name as in signals.h; "" for the image's, or else SIGTERM */
+    char *stop_signal; /* a signal name as in container_signal.h; "" for the image's, or else
+                          SIGTERM */
     struct container_mount *mounts;
     size_t mounts_n;
     char *netns;          /* path of its network namespace; "": the host's */

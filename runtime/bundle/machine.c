@@ -9,7 +9,7 @@
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/bundle/cpuset.h"
-#include "runtime/bundle/pod_options_check.h"
+#include "runtime/bundle/pod_check.h"
 #include "runtime/bundle/seccomp.h"
 #include "runtime/common/cgroup.h"
 #include "runtime/common/internal.h"

@@ -8,7 +8,7 @@
 #ifndef WHERRY_RUNTIME_BUNDLE_POD_OPTIONS_H
 #define WHERRY_RUNTIME_BUNDLE_POD_OPTIONS_H
 
-#include "base/record/key_value_pair.h"
+#include "base/record/pair.h"
 #include "base/record/record.h"
 
 struct hugepage_limit {
@@ -40,7 +40,7 @@ struct pod_options {
     char *ipc_namespace;
     char *uts_namespace;
     char *shm_dir;
-    /* The file that identifies process 1 of the pod (runtime/container/pid_namespace_holder.h). */
+    /* The file that identifies process 1 of the pod (runtime/container/pid_holder.h). */
     char *pid_holder;
     /* The ID of the container that holds the pod's gVisor sandbox or virtual machine
      * (runtime/container/oci/pod_guest.h), or "". That container names itself, and has no image. */

@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
-#include "runtime/common/systemd_cgroup.h"
+#include "runtime/common/systemd.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -8,7 +8,7 @@
  *
  *     PARENT/shim            all shims: stopping the daemon's unit does not reach them
  *     PARENT/container/ID    one per container; its name stays when only its shim was killed
- *     PARENT/container/quota.X/ID   the same under a quota (runtime/container/quota_cgroup.h)
+ *     PARENT/container/quota.X/ID   the same under a quota (runtime/container/quota_group.h)
  *     POD/ID                 a container of a pod (pod_options.cgroup_parent)
  */
 #ifndef WHERRY_RUNTIME_COMMON_CGROUP_H

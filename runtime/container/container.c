@@ -9,15 +9,15 @@
 #include "runtime/bundle/idmap.h"
 #include "runtime/bundle/machine.h"
 #include "runtime/bundle/seccomp.h"
-#include "runtime/common/cgroup_move_warmup.h"
+#include "runtime/common/cgroup_warmup.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/quota.h"
 #include "runtime/common/trash.h"
 #include "runtime/container/container_devices.h"
-#include "runtime/container/joined_namespaces.h"
-#include "runtime/container/lifecycle/init_container_step.h"
+#include "runtime/container/joined.h"
+#include "runtime/container/lifecycle/init_step.h"
 #include "runtime/container/lifecycle/state.h"
-#include "runtime/container/mounts/scratch_directory.h"
+#include "runtime/container/mounts/scratch.h"
 #include "runtime/container/mounts/snapshot.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/container/oci/pod_guest.h"
@@ -167,7 +167,7 @@ int container_create(struct runtime *rt, const struct container_spec *spec, stru
         rv = check_machine(rt, spec, err);
     if (rv < 0)
         return rv;
-    cgroup_warm(rt);
+    cgroup_warmup_run(rt);
     cleanup_free char *parent = str_printf("%s/containers", rt->data_dir);
     cleanup_free char *dir = container_data_dir(rt, spec->id);
     cleanup_free char *fresh = str_printf("%s/.new-%s", parent, spec->id);
@@ -288,7 +288,7 @@ int container_remove(struct runtime *rt, const char *id, struct err *err)
 {
     int rv = clear_state(rt, id, err);
     if (rv == 0)
-        rv = step_remove(rt, id, err);
+        rv = init_step_remove(rt, id, err);
     if (rv == 0)
         rv = remove_dir(rt, id, err);
     if (rv == 0)

@@ -45,7 +45,7 @@ struct container_state {
     int64_t oom_kills;   /* processes of this run that the kernel killed for lack of memory */
     int64_t started_ms;  /* wall clock, 0: unknown */
     int64_t finished_ms; /* likewise */
-    /* For a container with init containers ("steps", init_container_step.h): */
+    /* For a container with init containers ("steps", init_step.h): */
     int64_t step;       /* the step that the fields above describe; 0: the main program */
     int64_t steps_done; /* those up to this one need not run again before the next boot */
     bool past_steps;    /* its own program has been started, also in an earlier boot */

@@ -35,7 +35,7 @@ int container_devices_find(const struct runtime *rt, const struct container_spec
         n = 1;
     }
     if (n > 0 && oci->vm)
-        return vm_refuse("gpus", err);
+        return vm_options_refuse("gpus", err);
     if (n > 0 && options_have_userns(&spec->options))
         return err_set(err, ERR_UNSUPPORTED, "userns_mode: auto cannot be combined with GPUs");
     json_auto_t *edits = n > 0 ? cdi_resolve(cdi_dirs(rt), requests, n, &why) : NULL;

@@ -2,24 +2,25 @@
 /*
  * wherry-cri - the runtime core as the container runtime of a Kubernetes node.
  *
- * A call comes in through grpc/, and methods.c hands it to its handler. Begin with common/call.h.
+ * A call comes in through grpc/, and cri_service.c hands it to its handler. Begin with
+ * common/cri_call.h.
  */
 #include "base/base.h"
 #include "base/log.h"
 #include "base/os/sd_notify.h"
 #include "node/node.h"
 #include "runtime/container/oci/oci.h"
-#include "runtime/cri/grpc/server.h"
-#include "runtime/cri/grpc/socket.h"
-#include "runtime/cri/image/images.h"
-#include "runtime/cri/image/import.h"
-#include "runtime/cri/methods.h"
-#include "runtime/cri/options.h"
+#include "runtime/cri/cri_options.h"
+#include "runtime/cri/cri_service.h"
+#include "runtime/cri/grpc/grpc_server.h"
+#include "runtime/cri/grpc/grpc_socket.h"
+#include "runtime/cri/image/cri_image.h"
+#include "runtime/cri/image/cri_import.h"
 #include "runtime/cri/pod/cgroup_driver.h"
-#include "runtime/cri/pod/pods.h"
+#include "runtime/cri/pod/cri_pods.h"
 #include "runtime/cri/stats/cadvisor_labels.h"
-#include "runtime/cri/stats/stats_cache.h"
-#include "runtime/cri/stream/streams.h"
+#include "runtime/cri/stats/cri_history.h"
+#include "runtime/cri/stream/cri_streams.h"
 #include "runtime/runtime.h"
 
 #include <errno.h>
@@ -115,7 +116,7 @@ static int serve(const struct cri_command_line *line, struct err *err)
                  listener.path, runtime_oci_version(cri.rt), runtime_cgroup_mode(cri.rt));
         sd_notify_send("READY=1\n");
         struct grpc_service service = cri_service(&cri);
-        bool idle = grpc_serve(&service, listener.fd, stop_fd) && cri_streams_close(&cri);
+        bool idle = grpc_server_run(&service, listener.fd, stop_fd) && cri_streams_close(&cri);
         log_info("cri", "stopping%s; containers keep running",
                  idle ? "" : " with calls still in progress");
         if (!idle) { /* they use the parts, and the next start cleans up after them */

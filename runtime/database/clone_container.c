@@ -7,7 +7,7 @@
 #include "base/time/clock.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/container/container.h"
-#include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/net/netns.h"
 #include "runtime/net/network.h"
 #include "runtime/volume/volume.h"

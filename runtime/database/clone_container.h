@@ -13,7 +13,7 @@
 #ifndef WHERRY_RUNTIME_DATABASE_CLONE_CONTAINER_H
 #define WHERRY_RUNTIME_DATABASE_CLONE_CONTAINER_H
 
-#include "runtime/volume/backup_staging.h"
+#include "runtime/volume/volume_capture.h"
 
 /* The description of a clone. All pointers are borrowed. */
 struct clone_container {

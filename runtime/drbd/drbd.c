@@ -7,12 +7,12 @@
 #include "base/os/user_namespace.h"
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
-#include "runtime/drbd/drbd_shutdown_guard.h"
+#include "runtime/drbd/drbd_guard.h"
 #include "runtime/drbd/drbd_status.h"
-#include "runtime/drbd/run_tool.h"
+#include "runtime/drbd/tool.h"
 #include "runtime/net/claims.h"
 #include "runtime/net/firewall/nft_table.h"
-#include "runtime/shim/drbd_fence.h"
+#include "runtime/shim/shim_fence.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>

@@ -4,7 +4,7 @@
  *
  * DRBD mirrors a replicated volume between two nodes. Each node's replica is called a "copy", and
  * only the primary copy accepts writes. A primary that loses its peer freezes its I/O, and the
- * kernel runs our helper (runtime/shim/drbd_fence.c). The helper lets the primary continue only
+ * kernel runs our helper (runtime/shim/shim_fence.c). The helper lets the primary continue only
  * while the device has a "permit" to write alone (drbd_grant()). Never disconnect cleanly, because
  * the primary would then continue without running the helper.
  *
@@ -36,7 +36,7 @@ struct drbd_peer {
 int drbd_check(const char *run_dir, struct err *err);
 
 /* Load the kernel modules, register wherry-shim as DRBD's helper, and start the process that
- * releases the copies at shutdown (drbd_shutdown_guard.h). */
+ * releases the copies at shutdown (drbd_guard.h). */
 int drbd_prepare(const struct runtime *rt, struct err *err);
 
 /* If device @minor was set up for a copy, store that copy in *@ret and return true. Does not block.

@@ -6,8 +6,8 @@
 #include "runtime/common/internal.h"
 #include "runtime/drbd/drbd.h"
 #include "runtime/drbd/loop_device.h"
-#include "runtime/volume/container_dir_to_volume.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volume_adopt.h"
 
 #include <dirent.h>
 #include <endian.h>

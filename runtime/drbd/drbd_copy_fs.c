@@ -9,9 +9,9 @@
 #include "runtime/container/container.h"
 
 #include "runtime/drbd/drbd_status.h"
-#include "runtime/drbd/run_tool.h"
-#include "runtime/volume/container_dir_to_volume.h"
+#include "runtime/drbd/tool.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volume_adopt.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -6,7 +6,7 @@
 #include "base/time/clock.h"
 #include "runtime/drbd/drbd.h"
 #include "runtime/drbd/drbd_copy_fs.h"
-#include "runtime/drbd/drbd_rollback_stamp.h"
+#include "runtime/drbd/drbd_stamp.h"
 #include "runtime/drbd/drbd_status.h"
 
 #include <pthread.h>
@@ -72,7 +72,7 @@ static void remove_device(const struct release *r)
         log_warn("volume", "%s: %s", r->drbd.volume, err.msg);
 }
 
-void drbd_release_at_shutdown(struct runtime *rt)
+void drbd_shutdown_release(struct runtime *rt)
 {
     cleanup_free struct drbd_copy *copies = NULL;
     size_t n;

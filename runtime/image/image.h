@@ -84,7 +84,7 @@ struct image_pull_options {
     bool peers_only;               /* ask no registry (peers.h); ERR_NOTFOUND: no peer has it */
     bool registry_only;            /* it must grant access, even if all content is here */
     bool is_repeated;              /* the caller retries by itself, so a busy registry gets a pause
-                                      (pull_backoff.h) */
+                                      (image_pauses.h) */
     image_progress_cb progress;    /* may be NULL */
     void *arg;
 };
@@ -134,7 +134,7 @@ int image_architectures(struct runtime *rt, const char *ref, const char *digest,
  * or bzip2) at @path. @ret_names gets a NULL-terminated array of the normalized names, which the
  * caller frees. One image without a name is ERR_INVALID unless @name gives one; among several it is
  * called untagged@DIGEST. One of which only the tag is known is called as the file
- * (archive_image_names.h).
+ * (load_names.h).
  */
 int image_load(struct runtime *rt, const char *path, const char *name, char ***ret_names,
                image_progress_cb progress, void *arg, struct err *err);

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "runtime/common/internal.h"
-#include "runtime/image/image_pushed_catalog.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/index/index.h"
 
 /* Did what @row stands for come by its digest? Then it has the name REPOSITORY@DIGEST as well. */

@@ -16,11 +16,11 @@
 #include "base/fs/file.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/format/image_json.h"
-#include "runtime/image/image_pushed_catalog.h"
+#include "runtime/image/image_adopt.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/image_tree.h"
 #include "runtime/image/index/index.h"
-#include "runtime/image/store_pushed_image.h"
 
 #include <errno.h>
 #include <fcntl.h>

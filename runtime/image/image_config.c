@@ -154,7 +154,7 @@ int image_config_parse(const char *data, size_t len, struct image *ret_image,
         return rv;
     if (*ret_image->working_dir && *ret_image->working_dir != '/') {
         cleanup_free char *relative = ret_image->working_dir;
-        ret_image->working_dir = path_resolve_dots(str_printf("/%s", relative));
+        ret_image->working_dir = path_normalize(str_printf("/%s", relative));
     }
     parse_health(json_object_get(config, "Healthcheck"), &ret_image->health);
     return 0;

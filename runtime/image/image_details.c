@@ -7,9 +7,9 @@
 #include "base/base.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/format/image_json.h"
+#include "runtime/image/image_fileset.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/index/index.h"
-#include "runtime/image/store_project_files.h"
 
 enum {
     STEPS_MAX = 4096, /* of an image's history, and labels */
@@ -161,7 +161,7 @@ static int read_details(struct runtime *rt, struct image_details *d, struct err 
     cleanup_free struct index_layer *layers = NULL;
     char config[INDEX_DIGEST_SIZE];
     size_t n;
-    /* First, because it tells when the document is not an image's (store_pushed_image.h). */
+    /* First, because it tells when the document is not an image's (image_adopt.h). */
     int rv = index_manifest_layers(rt->index, d->image.digest, config, &layers, &n, err);
     if (rv < 0 || (rv = index_names_of(rt->index, d->image.digest, &d->names, err)) < 0 ||
         (rv = index_holders(rt->index, d->image.digest, &d->holders, err)) < 0 ||

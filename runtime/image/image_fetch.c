@@ -6,12 +6,12 @@
 #include "base/fs/file.h"
 #include "base/reason.h"
 #include "runtime/common/internal.h"
-#include "runtime/image/archive_image_names.h"
 #include "runtime/image/format/platform.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_peers.h"
+#include "runtime/image/image_similar.h"
 #include "runtime/image/image_store.h"
-#include "runtime/image/similar_layer.h"
+#include "runtime/image/load_names.h"
 
 #include <errno.h>
 #include <fcntl.h>

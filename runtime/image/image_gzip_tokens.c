@@ -2,7 +2,7 @@
 #include "runtime/image/image_gzip_tokens.h"
 
 #include "base/base.h"
-#include "base/delta/gzip_tokens.h"
+#include "base/delta/gzip.h"
 #include "base/fs/file.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image_helper.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * image_gzip_tokens - convert gzip layers to tokens for delta transfer, and back
- * (base/delta/gzip_tokens.h). The tokens are the literals and matches that gzip encodes; unlike the
+ * (base/delta/gzip.h). The tokens are the literals and matches that gzip encodes; unlike the
  * compressed bytes, they change little when a file changes. To "unfold" is to convert to tokens,
  * and to "fold" is to convert back. Layers are untrusted, so the sandboxed helper wherry-image does
  * the work. Blocking; any thread.

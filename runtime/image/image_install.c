@@ -9,10 +9,10 @@
 #include "base/fs/file.h"
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
+#include "runtime/image/image_fileset.h"
 #include "runtime/image/image_tree.h"
+#include "runtime/image/image_whiteout.h"
 #include "runtime/image/index/index.h"
-#include "runtime/image/remove_unneeded_whiteouts.h"
-#include "runtime/image/store_project_files.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,8 +5,8 @@
 #include "base/fs/file.h"
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/image_helper.h"
-#include "runtime/image/image_pushed_catalog.h"
 #include "runtime/image/registry_settings.h"
 
 #include <pthread.h>

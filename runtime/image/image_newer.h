@@ -3,7 +3,7 @@
  * image_newer - check whether a tag points to a new image, and whether newer version tags exist.
  * Any thread.
  *
- * Tags are compared as format/image_tag_version.h says. A "step" is the size of an update: major,
+ * Tags are compared as format/image_tag.h says. A "step" is the size of an update: major,
  * minor or patch. An image that was created before the running image is never newer, whatever its
  * tag. Images that give no real date are compared by their tags alone.
  */
@@ -11,7 +11,7 @@
 #define WHERRY_RUNTIME_IMAGE_IMAGE_NEWER_H
 
 #include "runtime/image/format/image_name.h"
-#include "runtime/image/format/image_tag_version.h"
+#include "runtime/image/format/image_tag.h"
 #include "runtime/image/image.h"
 
 #include <stdatomic.h>

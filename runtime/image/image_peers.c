@@ -6,7 +6,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/common/peers.h"
 #include "runtime/image/format/platform.h"
-#include "runtime/image/similar_layer.h"
+#include "runtime/image/image_similar.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
-#include "runtime/image/image_pushed_catalog.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/image_sweep.h"
 #include "runtime/image/index/index.h"

@@ -16,9 +16,9 @@
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/format/platform.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/image_fetch.h"
 #include "runtime/image/image_peers.h"
-#include "runtime/image/image_pushed_catalog.h"
 #include "runtime/image/index/index.h"
 #include "runtime/image/registry_settings.h"
 

@@ -17,8 +17,8 @@
 #include "runtime/common/internal.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_tree.h"
+#include "runtime/image/image_whiteout.h"
 #include "runtime/image/index/index.h"
-#include "runtime/image/remove_unneeded_whiteouts.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -7,8 +7,8 @@
 #include "runtime/common/internal.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/image_helper.h"
-#include "runtime/image/image_pushed_catalog.h"
 #include "runtime/image/registry_settings.h"
 
 void registry_access_release(struct registry_access *access)

@@ -5,7 +5,7 @@
 #include "base/container/registry_login.h"
 #include "base/digest.h"
 #include "base/fs/file.h"
-#include "base/net/proxy_variables.h"
+#include "base/net/proxy.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/registry.h"
 #include "runtime/image/format/image_name.h"

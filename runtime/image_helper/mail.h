@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * mail - what SMTP needs beyond libcurl's defaults, for http_or_mail_request.h.
+ * mail - what SMTP needs beyond libcurl's defaults, for request.h.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_HELPER_MAIL_H
 #define WHERRY_RUNTIME_IMAGE_HELPER_MAIL_H

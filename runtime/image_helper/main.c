@@ -10,13 +10,13 @@
  *     wherry-image moved|tags FOLDER MAX-BYTES NAME  is there a newer one: newer_tags.h
  *     wherry-image volumes FOLDER MAX-BYTES NAME     the VOLUMEs that it declares
  *     wherry-image check FOLDER MAX-BYTES REGISTRY   does it let us in
- *     wherry-image request - MAX-BYTES               for the daemon: http_or_mail_request.h
+ *     wherry-image request - MAX-BYTES               for the daemon: request.h
  *     wherry-image load FOLDER MAX-BYTES             the archive at descriptor 3 to FOLDER
  *     wherry-image unpack FOLDER MAX-BYTES DIGEST SIZE DIFF-ID MAX-ENTRIES TOO-BIG
  *                                the layer at descriptor 3 to FOLDER; TOO-BIG is said of more bytes
  *     wherry-image decompress - MAX-BYTES            the file at 3 to that at 4
  *     wherry-image unfold - MAX-BYTES PLACE          a window of the file at 3 to that at 4,
- *     wherry-image fold - MAX-BYTES                  and back: base/delta/gzip_tokens.h
+ *     wherry-image fold - MAX-BYTES                  and back: base/delta/gzip.h
  *
  * On the tree at descriptor 3 and the archive at 4, all with FOLDER MAX-BYTES ROOT PATH FLAG ID,
  * where ROOT is "tree" or, with ID, that of tarball_open_tree():
@@ -31,31 +31,31 @@
  *
  * Only a daemon of 0.10.0 or older that has not been restarted yet asks for tar-fill and tar-check.
  *
- * Inside a build's sandbox, which confines them (build_step_bundle.h):
+ * Inside a build's sandbox, which confines them (step_bundle.h):
  *
  *     wherry-image prepare-step|clean-step
  *     wherry-image select-files JSON                 as a step's command:
- * build_select_files_to_copy.h
+ * step_select.h
  *
  * Those that speak with registries have their settings (settings.h) at descriptor 3.
  *
  * What it says and hears is in report.h, what it gives up first in confine.h.
  */
 #include "base/base.h"
-#include "base/delta/gzip_tokens.h"
+#include "base/delta/gzip.h"
 #include "base/fs/file.h"
-#include "runtime/image/format/can_run_32_bit.h"
-#include "runtime/image_helper/build_select_files_to_copy.h"
-#include "runtime/image_helper/build_step_bundle.h"
+#include "runtime/image/format/compat32.h"
 #include "runtime/image_helper/common/confine.h"
 #include "runtime/image_helper/common/report.h"
 #include "runtime/image_helper/common/stream.h"
-#include "runtime/image_helper/http_or_mail_request.h"
 #include "runtime/image_helper/registry/ask.h"
 #include "runtime/image_helper/registry/newer_tags.h"
 #include "runtime/image_helper/registry/pull.h"
 #include "runtime/image_helper/registry/push.h"
 #include "runtime/image_helper/registry/settings.h"
+#include "runtime/image_helper/request.h"
+#include "runtime/image_helper/step_bundle.h"
+#include "runtime/image_helper/step_select.h"
 #include "runtime/image_helper/unpack/layer.h"
 #include "runtime/image_helper/unpack/load.h"
 #include "runtime/image_helper/unpack/tarball.h"
@@ -131,7 +131,7 @@ static int run_online(char **argv, int64_t max_bytes, bool read_only,
 
 static int run_pull(char **argv, int64_t max_bytes, struct err *err)
 {
-    machine_runs_32_bits(); /* nothing can be started later */
+    compat32_is_supported(); /* nothing can be started later */
     return run_online(argv, max_bytes, false, pull_image, err);
 }
 
@@ -190,7 +190,7 @@ static int run_load(char **argv, int64_t max_bytes, struct err *err)
 {
     cleanup_close int fd = -1;
     struct confine confine = {.folder = argv[2], .max_file_bytes = max_bytes};
-    machine_runs_32_bits(); /* nothing can be started later */
+    compat32_is_supported(); /* nothing can be started later */
     int rv = enter(&confine, &fd, err);
     return rv < 0 ? rv : load_archive(INPUT_FD, fd, max_bytes, err);
 }

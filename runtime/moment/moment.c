@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "base/time/clock.h"
 #include "base/tree/block_hasher.h"
-#include "base/tree/live_copy_caught_up.h"
+#include "base/tree/tree_passes.h"
 #include "runtime/common/tree_copy.h"
 #include "runtime/moment/shadow.h"
 

@@ -24,7 +24,7 @@
 #define WHERRY_RUNTIME_MOMENT_MOMENT_H
 
 #include "runtime/moment/listing.h"
-#include "runtime/volume/backup_staging.h"
+#include "runtime/volume/volume_capture.h"
 
 struct moment;
 struct moment_file;

@@ -2,7 +2,7 @@
 #include "runtime/net/loopback_dns.h"
 
 #include "base/base.h"
-#include "runtime/net/fastpath/flow_bpf_code_internal.h"
+#include "runtime/net/fastpath/flow_code_internal.h"
 #include "runtime/net/fastpath/tc_hooks.h"
 #include "runtime/net/netdev.h"
 

@@ -5,7 +5,7 @@
  *
  * The directory contains cache/, restic's encrypted copy of the repository's metadata, and tmp/ for
  * data that is being transferred. Both can be deleted while restic is not running. The directory is
- * locked while restic runs. restic_parent_snapshot.h keeps its files there too.
+ * locked while restic runs. restic_parent.h keeps its files there too.
  */
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_CACHE_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_CACHE_H

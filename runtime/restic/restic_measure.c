@@ -3,8 +3,8 @@
 #include "runtime/restic/restic_run.h"
 
 #include "base/base.h"
+#include "runtime/restic/restic_layout.h"
 #include "runtime/restic/restic_program.h"
-#include "runtime/restic/restic_snapshot_paths.h"
 
 #include <jansson.h>
 #include <search.h>

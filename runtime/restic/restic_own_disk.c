@@ -5,8 +5,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/mounts/hung_mount_probe.h"
-#include "runtime/volume/backup_staging.h"
+#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/volume/volume_capture.h"
 
 #include <linux/magic.h>
 #include <sys/stat.h>

@@ -6,8 +6,8 @@
 #include "base/fs/file.h"
 #include "base/fs/open_inside.h"
 #include "base/reason.h"
+#include "runtime/restic/restic_layout.h"
 #include "runtime/restic/restic_program.h"
-#include "runtime/restic/restic_snapshot_paths.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -6,7 +6,7 @@
 #include "base/reason.h"
 #include "runtime/restic/restic_cache.h"
 #include "runtime/restic/restic_program.h"
-#include "runtime/restic/restic_repository_access.h"
+#include "runtime/restic/restic_target.h"
 
 #include <errno.h>
 #include <fcntl.h>

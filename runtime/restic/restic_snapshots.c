@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "runtime/restic/restic_snapshot_paths.h"
+#include "runtime/restic/restic_layout.h"
 
 #include <jansson.h>
 #include <sys/stat.h>

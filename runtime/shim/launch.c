@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "runtime/shim/shim.h"
 
-#include "runtime/shim/open_beneath.h"
+#include "runtime/shim/beneath.h"
 #include "runtime/shim/protocol.h"
 
 #include <errno.h>

@@ -14,8 +14,8 @@
  */
 #include "runtime/shim/shim.h"
 
-#include "runtime/shim/drbd_fence.h"
 #include "runtime/shim/protocol.h"
+#include "runtime/shim/shim_fence.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -277,7 +277,7 @@ static bool is_mode(int argc, char **argv, const char *mode)
 
 int main(int argc, char **argv)
 {
-    if (argc > 0 && shim_is_fence(argv[0]))
+    if (argc > 0 && shim_fence_is_called(argv[0]))
         return shim_fence_main(argc, argv);
     if (argc == 2 && strcmp(argv[1], SHIM_PROBE) == 0)
         return 0;

@@ -64,7 +64,7 @@ static int turn_off(const struct runtime *rt, const char *path, struct err *err)
     if (!area)
         return 0;
     int64_t elsewhere = (areas.bytes - area->bytes) - (areas.used_bytes - area->used_bytes);
-    int64_t room = memory_room_read(rt).available_bytes - MEMORY_SPARE_BYTES + elsewhere;
+    int64_t room = swap_out_read_room(rt).available_bytes - MEMORY_SPARE_BYTES + elsewhere;
     if (area->used_bytes > 0 && area->used_bytes > room)
         return err_set(err, ERR_BUSY,
                        "cannot turn off the old swap file: it holds %" PRId64

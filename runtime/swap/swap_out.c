@@ -85,7 +85,7 @@ static int64_t swap_left(const struct runtime *rt, int64_t free_bytes)
     return left < free_bytes ? left : free_bytes;
 }
 
-struct memory_room memory_room_read(const struct runtime *rt)
+struct memory_room swap_out_read_room(const struct runtime *rt)
 {
     cleanup_buf struct buf text = BUF_INIT;
     cleanup_free char *group = str_copy(rt->cgroup_parent);
@@ -162,7 +162,7 @@ static void reclaim(const struct runtime *rt, const char *group, const atomic_bo
     }
 }
 
-void container_allow_swap(const struct runtime *rt, const char *id)
+void swap_out_allow(const struct runtime *rt, const char *id)
 {
     if (rt->cgroup_mode != CGROUP_V2) /* v1 limits memory and swap together */
         return;
@@ -176,17 +176,17 @@ void container_allow_swap(const struct runtime *rt, const char *id)
         file_write_kernel(path, text, NULL);
 }
 
-void container_swap_out(const struct runtime *rt, const char *id, const atomic_bool *cancel)
+void swap_out_container(const struct runtime *rt, const char *id, const atomic_bool *cancel)
 {
     cleanup_free char *group = container_group(rt, id);
     const int64_t part = usage_of(rt, group) / KEPT_PART;
     if (atomic_load(cancel))
         return;
     struct cached_programs *programs = cached_programs_read(rt, id);
-    container_allow_swap(rt, id); /* an update of its limits may have undone that */
+    swap_out_allow(rt, id); /* an update of its limits may have undone that */
     working_set_page_out(rt, id, cancel);
     reclaim(rt, group, cancel);
-    const struct memory_room room = memory_room_read(rt);
+    const struct memory_room room = swap_out_read_room(rt);
     cached_programs_restore(programs);
     cached_programs_free(programs);
     if (!atomic_load(cancel) && room.available_bytes > room.total_bytes / SPARE_PART)
@@ -195,13 +195,13 @@ void container_swap_out(const struct runtime *rt, const char *id, const atomic_b
 
 /* --- bringing it back ------------------------------------------------------------------------- */
 
-void container_swap_in(const struct runtime *rt, const char *id)
+void swap_out_undo(const struct runtime *rt, const char *id)
 {
     const bool v2 = rt->cgroup_mode == CGROUP_V2;
     if (working_set_prefetch(rt, id, INT64_MAX))
         return;
     cleanup_free char *group = container_group(rt, id);
-    const struct memory_room room = memory_room_read(rt);
+    const struct memory_room room = swap_out_read_room(rt);
     const int64_t bytes = read_value(rt, group, v2 ? "memory.swap.current" : "memory.stat",
                                      v2 ? "" : "\ntotal_swap ");
     if (bytes <= WHOLE_BYTES_MAX && room.available_bytes - bytes > room.total_bytes / SPARE_PART)

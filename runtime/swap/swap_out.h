@@ -22,20 +22,20 @@ struct memory_room {
 
 /* Return the total and available memory and the free swap of the machine. If a cgroup that contains
  * all containers has less, return the cgroup's figures instead. */
-struct memory_room memory_room_read(const struct runtime *rt);
+struct memory_room swap_out_read_room(const struct runtime *rt);
 
 /* Allow container @id to use as much swap as its memory limit, until the container stops. */
-void container_allow_swap(const struct runtime *rt, const char *id);
+void swap_out_allow(const struct runtime *rt, const char *id);
 
 /* Move the memory of container @id to swap, and drop its file cache, except for its working set:
  * the pages that it needs first when it wakes up (working_set.h). Returns when nothing more can be
  * freed, or within tens of milliseconds after
  * *@cancel is set. */
-void container_swap_out(const struct runtime *rt, const char *id, const atomic_bool *cancel);
+void swap_out_container(const struct runtime *rt, const char *id, const atomic_bool *cancel);
 
 /* Start reading the working set of the thawed container @id back from swap. If the working set is
  * not known yet, read all of the container's memory, provided that it is small and the node has
  * room. */
-void container_swap_in(const struct runtime *rt, const char *id);
+void swap_out_undo(const struct runtime *rt, const char *id);
 
 #endif

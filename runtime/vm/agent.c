@@ -2,8 +2,8 @@
 /* The guest's init: sets the machine up, then forks a process for each stream from the host. */
 #include "base/fs/file.h"
 #include "runtime/net/netlink.h"
-#include "runtime/vm/mux.h"
 #include "runtime/vm/vm.h"
+#include "runtime/vm/vm_mux.h"
 
 #include <net/if.h>
 

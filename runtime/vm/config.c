@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Splits a container's config.json into the jail's and the guest's. */
 #include "base/container/vm_options.h"
-#include "runtime/common/systemd_cgroup.h"
+#include "runtime/common/systemd.h"
 #include "runtime/vm/vm.h"
 
 #include <sys/resource.h>
@@ -39,8 +39,8 @@ static json_t *resource(json_t *config, const char *path)
 
 static struct vm_memory memory_of(json_t *config)
 {
-    return vm_memory_of(json_integer_value(resource(config, "memory.limit")),
-                        json_integer_value(resource(config, "memory.reservation")));
+    return vm_options_memory(json_integer_value(resource(config, "memory.limit")),
+                             json_integer_value(resource(config, "memory.reservation")));
 }
 
 static json_int_t cpus_of(json_t *config)

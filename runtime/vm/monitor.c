@@ -2,8 +2,8 @@
 /* Process 1 of the jail: starts virtiofsd, QEMU and the mux, then stands in for the program. */
 #include "base/fs/file.h"
 #include "base/time/clock.h"
-#include "runtime/vm/mux.h"
 #include "runtime/vm/vm.h"
+#include "runtime/vm/vm_mux.h"
 
 #include <errno.h>
 #include <fcntl.h>

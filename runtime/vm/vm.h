@@ -13,9 +13,9 @@
  * On the host, the "monitor" stands in for the container's main process, and a "relay" for each
  * exec'd process. Each carries the guest process's standard streams, forwards signals to it, and
  * exits with its exit code. When the monitor exits, the kernel kills everything in the jail. The
- * "mux" (mux.h) carries all streams over one serial line. Only virtiofsd keeps capabilities, and
+ * "mux" (vm_mux.h) carries all streams over one serial line. Only virtiofsd keeps capabilities, and
  * only those for file access. The "agent" is wherry-vm in the guest. Host and guest exchange
- * messages called "frames", such as VM_RUN and VM_EXEC (runtime/common/vm_agent_protocol.h). Every
+ * messages called "frames", such as VM_RUN and VM_EXEC (runtime/common/vm_frame.h). Every
  * process has one thread.
  *
  * The containers of a pod "join" the virtual machine of the one that POD_GUEST_LINK names. Each has
@@ -26,7 +26,7 @@
 
 #include "base/base.h"
 #include "runtime/common/oci_json.h"
-#include "runtime/common/vm_agent_protocol.h"
+#include "runtime/common/vm_frame.h"
 
 #include <sys/types.h>
 

@@ -5,7 +5,7 @@
 #include "base/digest.h"
 #include "base/fs/file.h"
 #include "base/fs/open_inside.h"
-#include "runtime/volume/replace_directory_contents.h"
+#include "runtime/volume/volume_exchange.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,8 +5,8 @@
 #include "base/tree/tree_item.h"
 #include "runtime/common/quota.h"
 #include "runtime/volume/annex.h"
-#include "runtime/volume/replace_around_mounts.h"
-#include "runtime/volume/replace_directory_contents.h"
+#include "runtime/volume/volume_exchange.h"
+#include "runtime/volume/volume_overwrite.h"
 
 #include <dirent.h>
 #include <fcntl.h>

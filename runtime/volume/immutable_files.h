@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * immutable_files - find a file whose attribute 'i' or 'a' (chattr(1)) would make an exchange
- * (replace_directory_contents.h) fail. Not even root can rename or delete such a file, or an entry
+ * (volume_exchange.h) fail. Not even root can rename or delete such a file, or an entry
  * of such a directory. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_IMMUTABLE_FILES_H

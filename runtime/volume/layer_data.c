@@ -10,10 +10,10 @@
 #include "runtime/common/tree_size.h"
 #include "runtime/container/container.h"
 #include "runtime/image/image.h"
-#include "runtime/volume/check_volumes_disk_mounted.h"
-#include "runtime/volume/container_dir_to_volume.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volume_adopt.h"
 #include "runtime/volume/volume_replace.h"
+#include "runtime/volume/volumes_disk.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -3,7 +3,7 @@
  * volume - named local volumes: folders of this machine that outlive containers.
  *
  * DATA_DIR/volumes/NAME. What a volume is called is its folder's name, and who uses it is what the
- * containers' records say. data_loss_guard.h knows whether it has held data. Blocking; any thread.
+ * containers' records say. storage_identity.h knows whether it has held data. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_VOLUME_H
 #define WHERRY_RUNTIME_VOLUME_VOLUME_H
@@ -56,7 +56,7 @@ int volume_subpath(const char *path, const char *subpath, char **ret_path, struc
 int volume_remove(struct runtime *rt, const char *name, struct err *err);
 
 /* Call this before the content of volume @name is copied. It finishes a first fill that a power cut
- * interrupted, and fails if the volume has lost its data (data_loss_guard.h). */
+ * interrupted, and fails if the volume has lost its data (storage_identity.h). */
 int volume_check_whole(struct runtime *rt, const char *name, struct err *err);
 
 /* Open the directory of volume @name after that check, and return the descriptor. Fails with

@@ -8,7 +8,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/common/quota.h"
 #include "runtime/container/container.h"
-#include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/image/image.h"
 #include "runtime/volume/annex.h"
 

@@ -6,7 +6,7 @@
 #include "base/digest.h"
 #include "base/fs/file.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/container/mounts/subpath.h"
 
 #include <arpa/inet.h>

@@ -8,13 +8,13 @@
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/quota.h"
 #include "runtime/container/container.h"
-#include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/image/image.h"
-#include "runtime/volume/check_volumes_disk_mounted.h"
-#include "runtime/volume/data_loss_guard.h"
+#include "runtime/volume/files_sync.h"
 #include "runtime/volume/old_data.h"
-#include "runtime/volume/project_files_sync.h"
+#include "runtime/volume/storage_identity.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volumes_disk.h"
 
 #include <errno.h>
 #include <fcntl.h>

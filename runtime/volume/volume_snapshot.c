@@ -10,7 +10,7 @@
 #include "runtime/common/tree_copy.h"
 #include "runtime/container/container.h"
 #include "runtime/container/lifecycle/freeze.h"
-#include "runtime/volume/thaw_if_daemon_dies.h"
+#include "runtime/volume/thaw_guard.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_replace.h"
 

@@ -3,7 +3,7 @@
  * affinity_explain - explain to users why the rules of affinity.h refuse a node.
  *
  * Those rules choose nodes by a service's host paths, its devices and the services that it must run
- * with (its "peers"). A "tenant" is a service together with those ties, and the "plan" is the
+ * with (its "peers"). A "resident" is a service together with those ties, and the "plan" is the
  * output of one run of the scheduler.
  */
 #ifndef WHERRY_SCHEDULER_EXPLAIN_AFFINITY_EXPLAIN_H
@@ -12,9 +12,9 @@
 #include "scheduler/placement/affinity.h"
 #include "scheduler/planner.h"
 
-/* Append to @out why the service of @tenant (colocation.h) cannot run on @node, such as "does not
+/* Append to @out why the service of @resident (colocation.h) cannot run on @node, such as "does not
  * have /mnt/media". */
-void affinity_explain_node(struct tenant *tenant, const struct node *node, struct buf *out);
+void affinity_explain_node(struct resident *resident, const struct node *node, struct buf *out);
 
 /* Add advice for the user to each replica that the plan could not place because of those rules. If
  * the replica only waits for a node to check a host path, name the node and the path instead. Call

@@ -3,7 +3,7 @@
 
 #include "scheduler/explain/affinity_explain.h"
 #include "scheduler/placement/filter.h"
-#include "scheduler/placement/sleep_reservation.h"
+#include "scheduler/placement/sleep_share.h"
 
 #include "base/base.h"
 #include "base/container/vm_options.h"
@@ -45,7 +45,7 @@ static void say_resource(const struct spec *spec, const struct node_ledger *page
 static void say_runtime(const struct spec *spec, const struct node *node, struct buf *out)
 {
     const char *reason = pair_get(node->labels, node->labels_n, NODE_LABEL_NO_VM);
-    if (options_have_vm(&spec->options))
+    if (vm_options_are_set(&spec->options))
         buf_printf(out, "cannot run virtual machines: %s",
                    reason ? reason : "run 'wherry-vm setup' on that node, then restart its daemon");
     else
@@ -107,7 +107,7 @@ static void say_memory(const struct spec *spec, const struct node_ledger *page, 
     }
     buf_printf(out, "%" PRId64 " MiB of memory unreserved, %" PRId64 " MiB requested",
                at_least_zero(page->memory_left) / MIB, mib_up(needs.memory_bytes));
-    if (options_have_vm(&spec->options))
+    if (vm_options_are_set(&spec->options))
         buf_puts(out, ", including its virtual machine");
     say_sleep(spec, page, out);
 }
@@ -148,7 +148,7 @@ static void say(const struct view *view, const struct demand *demand,
     case REFUSED_PATH:
     case REFUSED_PATH_DATA:
     case REFUSED_TOGETHER:
-        affinity_explain_node(demand->tenant, page->node, out);
+        affinity_explain_node(demand->resident, page->node, out);
         break;
     case REFUSED_UNREACHABLE:
         buf_puts(out, "other nodes cannot reach its containers: see 'wherry status'");

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/failover/patience.h"
 
-#include "scheduler/failover/site_link_failure.h"
+#include "scheduler/failover/site_cut.h"
 #include "scheduler/placement/companion.h"
-#include "scheduler/storage/slot_volume_node.h"
+#include "scheduler/storage/slot_home.h"
 
 #include "base/base.h"
-#include "store/storage/locate_task_data.h"
+#include "store/storage/datasets.h"
 #include "store/task/run_once.h"
 
 #include <sys/param.h>
@@ -60,7 +60,7 @@ static int64_t patience_for_data(const struct lookup *lookup, const struct servi
 {
     const struct view *view = lookup->view;
     if (node->availability == AVAILABLE_DRAIN)
-        return slot_is_pinned_to(lookup, service, task) ? -1 : 0;
+        return slot_home_is_pinned_to(lookup, service, task) ? -1 : 0;
     int64_t failover_ms = stateful_waits_for_data(&service->spec) ? -1 : service->spec.failover_ms;
     const bool has_written = companions_have_written(lookup, service, task);
     if (patience_keeps_data_on(node) && (has_written || has_data(lookup, service, task->slot)))
@@ -68,7 +68,7 @@ static int64_t patience_for_data(const struct lookup *lookup, const struct servi
     if (failover_ms == 0 && view->upgrading)
         return writes_host_path(&service->spec) ? -1 : SLOT_RESTART_WAIT_MS;
     if (failover_ms < 0 || !node->planned_stop ||
-        !(has_written || slot_has_data(lookup, service, task->slot)))
+        !(has_written || slot_home_has_data(lookup, service, task->slot)))
         return failover_ms;
     int64_t patience_ms = patience_for_slot_volumes(&service->spec, node);
     if (patience_ms < 0 ||
@@ -83,7 +83,7 @@ int64_t patience_of(const struct lookup *lookup, const struct service *service,
     const struct view *view = lookup->view;
     const int64_t patience_ms = patience_for_data(lookup, service, task, node);
     if (patience_ms < 0 || service->spec.failover_ms != 0 || !task_may_be_working(task) ||
-        !service_runs_once(service, &service->spec, view->services, view->services_n))
+        !run_once_applies_to_service(service, &service->spec, view->services, view->services_n))
         return patience_ms;
     return MAX(patience_ms, RUN_ONCE_PATIENCE_MS);
 }

@@ -16,7 +16,7 @@
  *
  * Whatever spec.failover_ms says, tasks with data wait for a node that is held for a restart.
  *
- * They also wait where a site may only be cut off: see site_link_failure.h. Work that runs once
+ * They also wait where a site may only be cut off: see site_cut.h. Work that runs once
  * (store/task/run_once.h) waits even on a node that is being emptied, because a drain lets it
  * finish.
  */

@@ -10,9 +10,9 @@
 #include "base/container/device_request.h"
 #include "base/fs/fileset.h"
 
-/* The verdicts of one tenant while the rules are applied. The arrays have one entry a node. */
+/* The verdicts of one resident while the rules are applied. The arrays have one entry a node. */
 struct sieve {
-    struct tenant *tenant;
+    struct resident *resident;
     const struct view *view;
     const struct spec *spec;
     struct verdict *verdicts;
@@ -34,7 +34,7 @@ static bool is_meant(const struct task *task)
 
 static bool is_open(const struct sieve *s, size_t i)
 {
-    return s->verdicts[i].refusal == REFUSED_MAX;
+    return s->verdicts[i].refusal == NOT_REFUSED;
 }
 
 static size_t count_open(const struct sieve *s, bool kept_only)
@@ -45,15 +45,15 @@ static size_t count_open(const struct sieve *s, bool kept_only)
     return n;
 }
 
-static void sieve_init(struct sieve *s, struct tenant *tenant, struct verdict *verdicts)
+static void sieve_init(struct sieve *s, struct resident *resident, struct verdict *verdicts)
 {
-    const struct lookup *lookup = tenant->lookup;
+    const struct lookup *lookup = resident->lookup;
     size_t n = lookup->view->nodes_n, place;
-    const struct spec *spec = &tenant->service->spec;
+    const struct spec *spec = &resident->service->spec;
     struct demand demand;
-    demand_init(&demand, lookup, tenant->service, &tenant->service->spec);
+    demand_init(&demand, lookup, resident->service, &resident->service->spec);
     bool spreads = spec->options.network_host || spec->spread_n > 0;
-    *s = (struct sieve){.tenant = tenant,
+    *s = (struct sieve){.resident = resident,
                         .view = lookup->view,
                         .spec = spec,
                         .verdicts = verdicts,
@@ -64,17 +64,18 @@ static void sieve_init(struct sieve *s, struct tenant *tenant, struct verdict *v
     for (size_t i = 0; i < n; i++) {
         const struct node *node = &s->view->nodes[i];
         enum refusal refusal = node->witness ? REFUSED_WITNESS : filter_machine(spec, node);
-        if (refusal == REFUSED_MAX && demand.home != HOME_ANY && demand.home != node->id)
+        if (refusal == NOT_REFUSED && demand.home != HOME_ANY && demand.home != node->id)
             refusal = REFUSED_VOLUME;
         verdicts[i] = (struct verdict){.refusal = refusal};
-        s->tasks[i] = tenant->planned ? tenant->planned[i] : 0;
+        s->tasks[i] = resident->planned ? resident->planned[i] : 0;
     }
-    for (size_t i = 0; i < tenant->tasks->n; i++) {
-        const struct task *task = tenant->tasks->tasks[i];
+    for (size_t i = 0; i < resident->tasks->n; i++) {
+        const struct task *task = resident->tasks->tasks[i];
         if (!is_meant(task) || !lookup_node(lookup, task->node_id, &place))
             continue;
         s->tasks[place]++;
-        s->stays[place] |= colocation_are_as_in(tenant, lookup_spec(lookup, tenant->service, task));
+        s->stays[place] |=
+            colocation_are_as_in(resident, lookup_spec(lookup, resident->service, task));
     }
 }
 
@@ -94,7 +95,7 @@ static void keep_none(struct sieve *s)
 static bool find_node(const struct sieve *s, const struct dataset_copy *copy, size_t *ret_place)
 {
     const struct node *node = dataset_copy_node(copy);
-    return node && lookup_node(s->tenant->lookup, node->id, ret_place);
+    return node && lookup_node(s->resident->lookup, node->id, ret_place);
 }
 
 /* True when the replicas need more than these @kept nodes, and have filled them. */
@@ -165,8 +166,8 @@ static bool has_unrecorded_home(const struct sieve *s, const struct host_path *r
 /* Set s->keep to the homes that the service has for @use. */
 static struct homes find_own_homes(struct sieve *s, const struct path_use *use)
 {
-    const struct host_path *row = data_index_path(s->tenant->lookup->data, use->path);
-    const struct dataset *data = datasets_find(&s->tenant->data, DATASET_HOST_PATH, use->path);
+    const struct host_path *row = data_index_path(s->resident->lookup->data, use->path);
+    const struct dataset *data = datasets_find(&s->resident->data, DATASET_HOST_PATH, use->path);
     struct homes homes = {0};
     keep_none(s);
     if (!path_use_gives_home(s->spec, use))
@@ -175,14 +176,14 @@ static struct homes find_own_homes(struct sieve *s, const struct path_use *use)
         const struct dataset_copy *home = &data->copies[i];
         size_t place = SIZE_MAX;
         const bool is_here = find_node(s, home, &place);
-        if (is_here && filter_machine(s->spec, &s->view->nodes[place]) != REFUSED_MAX)
+        if (is_here && filter_machine(s->spec, &s->view->nodes[place]) != NOT_REFUSED)
             homes.left = home->is_unwritten ? homes.left : home->node_name;
         else if (!is_here || !home->is_unwritten || use->create ||
                  state_on(s, row, place) != PATH_MISSING)
             keep_home(s, &homes, home->node_name, place);
     }
     for (size_t i = 0; i < s->view->nodes_n; i++)
-        if ((s->tenant->planned && s->tenant->planned[i] > 0) || has_unrecorded_home(s, row, i))
+        if ((s->resident->planned && s->resident->planned[i] > 0) || has_unrecorded_home(s, row, i))
             keep_home(s, &homes, s->view->nodes[i].name, i);
     return homes;
 }
@@ -191,9 +192,9 @@ static struct homes find_own_homes(struct sieve *s, const struct path_use *use)
 static void keep_one_home(struct sieve *s, struct homes *homes)
 {
     size_t place;
-    for (size_t i = 0; i < s->tenant->tasks->n; i++) {
-        const struct task *task = s->tenant->tasks->tasks[i];
-        if (task->slot == 1 && lookup_node(s->tenant->lookup, task->node_id, &place) &&
+    for (size_t i = 0; i < s->resident->tasks->n; i++) {
+        const struct task *task = s->resident->tasks->tasks[i];
+        if (task->slot == 1 && lookup_node(s->resident->lookup, task->node_id, &place) &&
             s->keep[place])
             homes->first_place = place;
     }
@@ -209,7 +210,7 @@ static void keep_to_homes(struct sieve *s, struct homes *homes, const char *path
     if (homes->n > 1 && s->spec->replicas <= 1)
         keep_one_home(s, homes);
     /* Replicas that share the path with no other service spread, each with its node's files. */
-    int64_t limit = s->node_limit > 0 || s->tenant->follows ? s->node_limit : 1;
+    int64_t limit = s->node_limit > 0 || s->resident->follows ? s->node_limit : 1;
     if (homes->n > 0 && !overflows(s, homes->n, limit))
         refuse_others(s, home_is(path, homes->first), false);
 }
@@ -217,7 +218,7 @@ static void keep_to_homes(struct sieve *s, struct homes *homes, const char *path
 /* Returns false when the service has no home for @use. */
 static bool stay_home(struct sieve *s, const struct path_use *use)
 {
-    const struct host_path *row = data_index_path(s->tenant->lookup->data, use->path);
+    const struct host_path *row = data_index_path(s->resident->lookup->data, use->path);
     struct homes homes = find_own_homes(s, use);
     if (homes.n == 0 && homes.left) {
         /* A new constraint moves it once the data is there too. */
@@ -251,10 +252,10 @@ static void follow_homes(struct sieve *s, const struct host_path *row, bool same
     keep_none(s);
     for (size_t i = 0; row && i < row->homes_n; i++) {
         const struct path_home *home = &row->homes[i];
-        if (path_home_belongs_to(home, s->tenant->service) &&
-            path_use_gives_home(s->spec, path_uses_find(&s->tenant->uses, row->path)))
+        if (path_home_belongs_to(home, s->resident->service) &&
+            path_use_gives_home(s->spec, path_uses_find(&s->resident->uses, row->path)))
             continue;
-        const struct dataset_copy copy = data_index_locate_home(s->tenant->lookup->data, home);
+        const struct dataset_copy copy = data_index_locate_home(s->resident->lookup->data, home);
         if (!find_node(s, &copy, &place)) {
             away = home->node;
         } else if (home->held_data || state_on(s, row, place) != PATH_MISSING) {
@@ -271,7 +272,7 @@ static void follow_homes(struct sieve *s, const struct host_path *row, bool same
 static void follow_overlapping(struct sieve *s, const struct path_use *use)
 {
     /* A directory that the nodes share can have a local disk mounted inside. */
-    const bool is_local = colocation_path_is_local(s->tenant->lookup, use);
+    const bool is_local = colocation_path_is_local(s->resident->lookup, use);
     size_t place;
     for (size_t i = 0; i < s->view->paths_n; i++) {
         const struct host_path *row = &s->view->paths[i];
@@ -284,7 +285,7 @@ static void follow_overlapping(struct sieve *s, const struct path_use *use)
     for (size_t i = 0; i < s->view->volumes_n && is_local; i++) {
         const struct volume *volume = &s->view->volumes[i];
         if (!*str_or_empty(volume->folder) || !host_paths_overlap(volume->folder, use->path) ||
-            !lookup_node(s->tenant->lookup, volume->home_node_id, &place))
+            !lookup_node(s->resident->lookup, volume->home_node_id, &place))
             continue;
         keep_none(s);
         s->keep[place] = true;
@@ -296,7 +297,7 @@ static void follow_overlapping(struct sieve *s, const struct path_use *use)
 
 static void refuse_state(struct sieve *s, const struct path_use *use, enum path_state state)
 {
-    const struct host_path *row = data_index_path(s->tenant->lookup->data, use->path);
+    const struct host_path *row = data_index_path(s->resident->lookup->data, use->path);
     for (size_t i = 0; i < s->view->nodes_n; i++)
         s->keep[i] = state_on(s, row, i) != state;
     refuse_others(s, (struct verdict){.refusal = REFUSED_PATH, .path = use->path, .state = state},
@@ -313,7 +314,7 @@ static void refuse_without_devices(struct sieve *s)
 /* A node that is down or hangs counts too: an empty directory must not stand in for its data. */
 static void prefer_data(struct sieve *s, const struct path_use *use)
 {
-    const struct host_path *row = data_index_path(s->tenant->lookup->data, use->path);
+    const struct host_path *row = data_index_path(s->resident->lookup->data, use->path);
     int64_t shared = host_path_shared_identity(row);
     struct verdict why = {.refusal = REFUSED_PATH_DATA, .path = use->path};
     find_own_homes(s, use);
@@ -329,13 +330,13 @@ static void prefer_data(struct sieve *s, const struct path_use *use)
             why.data_node = s->view->nodes[i].name;
     }
     if (why.data_node)
-        prefer(s, why, service_is_companion(s->tenant->service));
+        prefer(s, why, service_is_companion(s->resident->service));
 }
 
 /* Better a directory that somebody prepared than a new one. */
 static void prefer_existing(struct sieve *s, const struct path_use *use)
 {
-    const struct host_path *row = data_index_path(s->tenant->lookup->data, use->path);
+    const struct host_path *row = data_index_path(s->resident->lookup->data, use->path);
     for (size_t i = 0; i < s->view->nodes_n; i++)
         s->keep[i] = state_on(s, row, i) > PATH_MISSING && is_usable(&s->view->nodes[i]);
     prefer(s, (struct verdict){.refusal = REFUSED_PATH, .path = use->path, .state = PATH_MISSING},
@@ -344,19 +345,19 @@ static void prefer_existing(struct sieve *s, const struct path_use *use)
 
 static void apply_own_rules(struct sieve *s)
 {
-    const struct path_use *uses = s->tenant->uses.list;
-    size_t n = s->tenant->uses.n;
+    const struct path_use *uses = s->resident->uses.list;
+    size_t n = s->resident->uses.n;
     bool bound = spec_has_affinity(s->spec);
     cleanup_free bool *homeless = mem_alloc(n, sizeof(bool));
-    for (size_t i = 0; i < s->tenant->data.list_n; i++)
-        if (s->tenant->data.list[i].kind == DATASET_FILE)
-            stay_with_written_file(s, &s->tenant->data.list[i]);
+    for (size_t i = 0; i < s->resident->data.list_n; i++)
+        if (s->resident->data.list[i].kind == DATASET_FILE)
+            stay_with_written_file(s, &s->resident->data.list[i]);
     for (size_t i = 0; i < n && bound; i++)
         homeless[i] =
-            colocation_path_is_local(s->tenant->lookup, &uses[i]) && !stay_home(s, &uses[i]);
+            colocation_path_is_local(s->resident->lookup, &uses[i]) && !stay_home(s, &uses[i]);
     for (size_t i = 0; i < n; i++)
         if (homeless[i])
-            follow_homes(s, data_index_path(s->tenant->lookup->data, uses[i].path), true);
+            follow_homes(s, data_index_path(s->resident->lookup->data, uses[i].path), true);
     for (size_t i = 0; i < n; i++) {
         if (uses[i].create)
             continue;
@@ -371,25 +372,25 @@ static void apply_own_rules(struct sieve *s)
     for (size_t i = 0; i < n; i++) {
         refuse_state(s, &uses[i], PATH_UNRESPONSIVE);
         if (homeless[i] && uses[i].create && s->spec->replicas <= 1 &&
-            !service_is_companion(s->tenant->service))
+            !service_is_companion(s->resident->service))
             prefer_existing(s, &uses[i]);
     }
 }
 
-const struct verdict *affinity_own_verdicts(struct tenant *tenant)
+const struct verdict *affinity_own_verdicts(struct resident *resident)
 {
-    uint64_t version = tenant->lookup->tenants->version;
+    uint64_t version = resident->lookup->residents->version;
     struct sieve s;
-    if (tenant->own && tenant->own_version == version)
-        return tenant->own;
-    if (!tenant->own)
-        tenant->own = mem_alloc(tenant->lookup->view->nodes_n, sizeof(*tenant->own));
-    tenant->own_version = version;
-    tenant_find_group(tenant);
-    sieve_init(&s, tenant, tenant->own);
+    if (resident->own && resident->own_version == version)
+        return resident->own;
+    if (!resident->own)
+        resident->own = mem_alloc(resident->lookup->view->nodes_n, sizeof(*resident->own));
+    resident->own_version = version;
+    resident_find_group(resident);
+    sieve_init(&s, resident, resident->own);
     apply_own_rules(&s);
     sieve_release(&s);
-    return tenant->own;
+    return resident->own;
 }
 
 /* --- 6 and 7: the services that it is tied to ------------------------------------------------- */
@@ -414,7 +415,7 @@ static bool could_hold_both(const struct node *node, const struct spec *a, const
 }
 
 /* With @finished, follow the tasks that have completed: a job may have filled a tmpfs volume. */
-static void follow_tasks(struct sieve *s, const struct tenant *peer, bool finished)
+static void follow_tasks(struct sieve *s, const struct resident *peer, bool finished)
 {
     const struct spec *spec = &peer->service->spec;
     size_t place;
@@ -433,115 +434,115 @@ static void follow_tasks(struct sieve *s, const struct tenant *peer, bool finish
     prefer(s, (struct verdict){.refusal = REFUSED_TOGETHER, .peer = peer->service}, true);
 }
 
-static void follow_needs(struct sieve *s, struct tenant *peer)
+static void follow_needs(struct sieve *s, struct resident *peer)
 {
     const struct verdict *verdicts = affinity_own_verdicts(peer);
     for (size_t i = 0; i < s->view->nodes_n; i++)
-        s->keep[i] = verdicts[i].refusal == REFUSED_MAX;
+        s->keep[i] = verdicts[i].refusal == NOT_REFUSED;
     prefer(s, (struct verdict){.refusal = REFUSED_TOGETHER, .peer = peer->service}, true);
 }
 
 static void apply_ties(struct sieve *s)
 {
-    struct tenant *tenant = s->tenant, **group = tenant->group;
-    for (size_t i = 0; i < tenant->uses.n && spec_has_affinity(s->spec); i++)
-        if (tenant->uses.list[i].kind != PATH_KIND_SYSTEM)
-            follow_overlapping(s, &tenant->uses.list[i]);
+    struct resident *resident = s->resident, **group = resident->group;
+    for (size_t i = 0; i < resident->uses.n && spec_has_affinity(s->spec); i++)
+        if (resident->uses.list[i].kind != PATH_KIND_SYSTEM)
+            follow_overlapping(s, &resident->uses.list[i]);
     for (int finished = 0; finished <= 1; finished++)
-        for (size_t i = 0; i < tenant->group_n && count_open(s, false) > 1; i++)
-            if (group[i] != tenant && group[i]->follows)
+        for (size_t i = 0; i < resident->group_n && count_open(s, false) > 1; i++)
+            if (group[i] != resident && group[i]->follows)
                 follow_tasks(s, group[i], finished);
     /* The mere constraints of a companion, or of another user of a new volume, are not worth
-     * waiting for: stack_affinity.h prefers their nodes. */
-    for (size_t i = 0; i < tenant->group_n && count_open(s, false) > 1; i++)
-        if (group[i] != tenant && (group[i]->follows || group[i]->uses.n > 0 ||
-                                   options_request_devices(&group[i]->service->spec.options)))
+     * waiting for: stack_home.h prefers their nodes. */
+    for (size_t i = 0; i < resident->group_n && count_open(s, false) > 1; i++)
+        if (group[i] != resident && (group[i]->follows || group[i]->uses.n > 0 ||
+                                     options_request_devices(&group[i]->service->spec.options)))
             follow_needs(s, group[i]);
 }
 
 /* --- all rules -------------------------------------------------------------------------------- */
 
-static struct awaited_report awaited_by(const struct tenant *tenant)
+static struct awaited_report awaited_by(const struct resident *resident)
 {
-    const struct view *view = tenant->lookup->view;
-    const struct service *service = tenant->service;
+    const struct view *view = resident->lookup->view;
+    const struct service *service = resident->service;
     int64_t changed_ms =
         service->updated_ms > service->revision_ms ? service->updated_ms : service->revision_ms;
     if (service->removed || view->now_ms - changed_ms >= PATH_REPORT_WAIT_MS)
         return (struct awaited_report){0};
-    for (size_t i = 0; i < tenant->uses.n; i++) {
-        const char *path = tenant->uses.list[i].path;
-        const struct host_path *row = data_index_path(tenant->lookup->data, path);
+    for (size_t i = 0; i < resident->uses.n; i++) {
+        const char *path = resident->uses.list[i].path;
+        const struct host_path *row = data_index_path(resident->lookup->data, path);
         for (size_t k = 0; k < view->nodes_n; k++) {
             const struct node *node = &view->nodes[k];
             if (node->status == NODE_UP && !node->witness &&
                 host_path_status(row, node->id).state == PATH_UNKNOWN &&
-                filter_machine(&service->spec, node) == REFUSED_MAX)
+                filter_machine(&service->spec, node) == NOT_REFUSED)
                 return (struct awaited_report){path, node->name, changed_ms + PATH_REPORT_WAIT_MS};
         }
     }
     return (struct awaited_report){0};
 }
 
-struct awaited_report affinity_awaited_report(struct tenant *tenant)
+struct awaited_report affinity_awaited_report(struct resident *resident)
 {
-    const struct view *view = tenant->lookup->view;
+    const struct view *view = resident->lookup->view;
     struct awaited_report report = {0};
     if (!view->paths_reported)
         return report;
-    tenant_find_group(tenant);
-    for (size_t i = 0; i < tenant->group_n && !report.path; i++)
-        report = awaited_by(tenant->group[i]);
+    resident_find_group(resident);
+    for (size_t i = 0; i < resident->group_n && !report.path; i++)
+        report = awaited_by(resident->group[i]);
     /* The rest of its stack has a say in the home of a new volume. */
-    bool settles = tenant->may_be_tied && tenant_has_new_volume(tenant);
+    bool settles = resident->may_be_tied && resident_has_new_volume(resident);
     for (size_t i = 0; i < view->services_n && settles && !report.path; i++)
-        if (view->services[i].stack_id == tenant->service->stack_id)
-            report = awaited_by(tenant_at(tenant->lookup, i));
+        if (view->services[i].stack_id == resident->service->stack_id)
+            report = awaited_by(resident_at(resident->lookup, i));
     return report;
 }
 
-struct verdict *affinity_verdicts(struct tenant *tenant)
+struct verdict *affinity_verdicts(struct resident *resident)
 {
-    uint64_t version = tenant->lookup->tenants->version;
-    size_t n = tenant->lookup->view->nodes_n;
+    uint64_t version = resident->lookup->residents->version;
+    size_t n = resident->lookup->view->nodes_n;
     struct sieve s;
-    if (tenant->verdicts && tenant->verdicts_version == version)
-        return tenant->verdicts;
-    if (!tenant->verdicts)
-        tenant->verdicts = mem_alloc(n, sizeof(*tenant->verdicts));
-    tenant->verdicts_version = version;
-    const char *awaited = affinity_awaited_report(tenant).path;
-    sieve_init(&s, tenant, tenant->verdicts);
-    memcpy(s.verdicts, affinity_own_verdicts(tenant), n * sizeof(*s.verdicts));
+    if (resident->verdicts && resident->verdicts_version == version)
+        return resident->verdicts;
+    if (!resident->verdicts)
+        resident->verdicts = mem_alloc(n, sizeof(*resident->verdicts));
+    resident->verdicts_version = version;
+    const char *awaited = affinity_awaited_report(resident).path;
+    sieve_init(&s, resident, resident->verdicts);
+    memcpy(s.verdicts, affinity_own_verdicts(resident), n * sizeof(*s.verdicts));
     if (awaited)
         refuse_others(&s, (struct verdict){.refusal = REFUSED_PATH, .path = awaited}, false);
-    else if (!service_is_companion(tenant->service)) /* that one goes where its host is */
+    else if (!service_is_companion(resident->service)) /* that one goes where its host is */
         apply_ties(&s);
     sieve_release(&s);
-    return tenant->verdicts;
+    return resident->verdicts;
 }
 
-void affinity_on_placed(struct tenant *tenant, int64_t node_id)
+void affinity_on_placed(struct resident *resident, int64_t node_id)
 {
     size_t place;
-    if (!tenant->may_be_tied || !lookup_node(tenant->lookup, node_id, &place))
+    if (!resident->may_be_tied || !lookup_node(resident->lookup, node_id, &place))
         return;
-    if (!tenant->planned)
-        tenant->planned = mem_alloc(tenant->lookup->view->nodes_n, sizeof(*tenant->planned));
-    tenant->planned[place]++;
-    tenant->lookup->tenants->version++;
+    if (!resident->planned)
+        resident->planned = mem_alloc(resident->lookup->view->nodes_n, sizeof(*resident->planned));
+    resident->planned[place]++;
+    resident->lookup->residents->version++;
 }
 
-bool affinity_stays_with(const struct tenant *tenant, const struct path_use *use)
+bool affinity_stays_with(const struct resident *resident, const struct path_use *use)
 {
-    const struct dataset *data = datasets_find(&tenant->data, DATASET_HOST_PATH, use->path);
+    const struct dataset *data = datasets_find(&resident->data, DATASET_HOST_PATH, use->path);
     return data && data->on_drain == ON_DRAIN_WAIT;
 }
 
-bool affinity_writes_locally(const struct tenant *tenant)
+bool affinity_writes_locally(const struct resident *resident)
 {
-    for (size_t i = 0; i < tenant->uses.n; i++)
-        if (affinity_stays_with(tenant, &tenant->uses.list[i]))
+    for (size_t i = 0; i < resident->uses.n; i++)
+        if (affinity_stays_with(resident, &resident->uses.list[i]))
             return true;
     return false;
 }
@@ -549,9 +550,9 @@ bool affinity_writes_locally(const struct tenant *tenant)
 bool affinity_keeps_in_place(const struct lookup *lookup, const struct service *service)
 {
     bool may = service->spec.mounts_n > 0 || service->spec.options.extra_hosts_n > 0;
-    struct tenant *tenant = may ? tenant_of(lookup, service) : NULL;
-    if (!tenant)
+    struct resident *resident = may ? resident_of(lookup, service) : NULL;
+    if (!resident)
         return false;
-    tenant_find_group(tenant);
-    return tenant->follows || affinity_writes_locally(tenant);
+    resident_find_group(resident);
+    return resident->follows || affinity_writes_locally(resident);
 }

@@ -29,11 +29,11 @@ static enum tie_kind kind_of_mount(const struct lookup *lookup, const struct mou
     return volume->node_id == 0 ? TIE_NEW_VOLUME : TIE_NONE;
 }
 
-bool tenant_has_new_volume(const struct tenant *tenant)
+bool resident_has_new_volume(const struct resident *resident)
 {
-    const struct spec *spec = &tenant->service->spec;
+    const struct spec *spec = &resident->service->spec;
     for (size_t i = 0; i < spec->mounts_n; i++)
-        if (kind_of_mount(tenant->lookup, &spec->mounts[i]) == TIE_NEW_VOLUME)
+        if (kind_of_mount(resident->lookup, &spec->mounts[i]) == TIE_NEW_VOLUME)
             return true;
     return false;
 }
@@ -52,42 +52,42 @@ static bool uses_host_network(const struct spec *spec)
     return spec->options.network_host || colocation_uses_gateway(spec);
 }
 
-static bool may_be_tied(const struct tenant *tenant)
+static bool may_be_tied(const struct resident *resident)
 {
-    const struct service *service = tenant->service;
+    const struct service *service = resident->service;
     const struct spec *spec = &service->spec;
     if (service->removed || mode_is_global(spec->mode) || spec_is_standalone(spec))
         return false;
     bool may = uses_host_network(spec) || service_is_companion(service);
-    for (size_t i = 0; i < tenant->uses.n && !may; i++)
-        may = tenant->uses.list[i].kind != PATH_KIND_SYSTEM;
+    for (size_t i = 0; i < resident->uses.n && !may; i++)
+        may = resident->uses.list[i].kind != PATH_KIND_SYSTEM;
     for (size_t i = 0; i < spec->mounts_n && !may; i++)
-        may = kind_of_mount(tenant->lookup, &spec->mounts[i]) != TIE_NONE;
-    for (size_t i = 0; i < tenant->lookup->companions_n && !may; i++)
-        may = companion_is_with(tenant->lookup->companions[i], service);
+        may = kind_of_mount(resident->lookup, &spec->mounts[i]) != TIE_NONE;
+    for (size_t i = 0; i < resident->lookup->companions_n && !may; i++)
+        may = companion_is_with(resident->lookup->companions[i], service);
     return may;
 }
 
-/* --- tenants ---------------------------------------------------------------------------------- */
+/* --- residents -------------------------------------------------------------------------------- */
 
-struct tenant *tenant_at(const struct lookup *lookup, size_t at)
+struct resident *resident_at(const struct lookup *lookup, size_t at)
 {
-    struct tenants *tenants = lookup->tenants;
-    if (!tenants->list)
-        tenants->list = mem_alloc(lookup->view->services_n, sizeof(*tenants->list));
-    struct tenant *tenant = &tenants->list[at];
-    if (tenant->service)
-        return tenant;
-    tenant->lookup = lookup;
-    tenant->tasks = &lookup->services[at];
-    tenant->service = tenant->tasks->service;
+    struct residents *residents = lookup->residents;
+    if (!residents->list)
+        residents->list = mem_alloc(lookup->view->services_n, sizeof(*residents->list));
+    struct resident *resident = &residents->list[at];
+    if (resident->service)
+        return resident;
+    resident->lookup = lookup;
+    resident->tasks = &lookup->services[at];
+    resident->service = resident->tasks->service;
     if (lookup->view->paths_reported)
-        tenant->uses = path_uses_of(&tenant->service->spec);
-    if (tenant->service->spec.mounts_n > 0)
-        tenant->data = datasets_of(lookup->data, tenant->service, &tenant->service->spec,
-                                   mode_is_global(tenant->service->spec.mode) ? 0 : 1);
-    tenant->may_be_tied = may_be_tied(tenant);
-    return tenant;
+        resident->uses = path_uses_of(&resident->service->spec);
+    if (resident->service->spec.mounts_n > 0)
+        resident->data = datasets_of(lookup->data, resident->service, &resident->service->spec,
+                                     mode_is_global(resident->service->spec.mode) ? 0 : 1);
+    resident->may_be_tied = may_be_tied(resident);
+    return resident;
 }
 
 static int compare_id(const void *key, const void *element)
@@ -97,37 +97,37 @@ static int compare_id(const void *key, const void *element)
     return (id > service->id) - (id < service->id);
 }
 
-struct tenant *tenant_of(const struct lookup *lookup, const struct service *service)
+struct resident *resident_of(const struct lookup *lookup, const struct service *service)
 {
     const struct view *view = lookup->view;
     if (view->services_n == 0)
         return NULL;
     const struct service *found =
         bsearch(&service->id, view->services, view->services_n, sizeof(*found), compare_id);
-    return found ? tenant_at(lookup, (size_t)(found - view->services)) : NULL;
+    return found ? resident_at(lookup, (size_t)(found - view->services)) : NULL;
 }
 
-void tenants_free(struct tenants *tenants, const struct view *view)
+void residents_free(struct residents *residents, const struct view *view)
 {
-    for (size_t i = 0; tenants->list && i < view->services_n; i++) {
-        struct tenant *tenant = &tenants->list[i];
-        struct tenant **group = tenant->group;
-        for (size_t k = 0; group && k < tenant->group_n; k++)
+    for (size_t i = 0; residents->list && i < view->services_n; i++) {
+        struct resident *resident = &residents->list[i];
+        struct resident **group = resident->group;
+        for (size_t k = 0; group && k < resident->group_n; k++)
             group[k]->group = NULL;
         free(group);
-        path_uses_release(&tenant->uses);
-        datasets_release(&tenant->data);
-        free(tenant->planned);
-        free(tenant->own);
-        free(tenant->verdicts);
+        path_uses_release(&resident->uses);
+        datasets_release(&resident->data);
+        free(resident->planned);
+        free(resident->own);
+        free(resident->verdicts);
     }
-    free(tenants->list);
-    free(tenants);
+    free(residents->list);
+    free(residents);
 }
 
 /* --- ties ------------------------------------------------------------------------------------- */
 
-static const char *shared_path(const struct tenant *a, const struct tenant *b)
+static const char *shared_path(const struct resident *a, const struct resident *b)
 {
     for (size_t i = 0; i < a->uses.n; i++)
         for (size_t k = 0; k < b->uses.n; k++) {
@@ -141,7 +141,7 @@ static const char *shared_path(const struct tenant *a, const struct tenant *b)
     return NULL;
 }
 
-static struct tie shared_mount(const struct tenant *a, const struct tenant *b, bool may_follow)
+static struct tie shared_mount(const struct resident *a, const struct resident *b, bool may_follow)
 {
     const struct spec *one = &a->service->spec, *other = &b->service->spec;
     bool same_stack = a->service->stack_id == b->service->stack_id;
@@ -189,7 +189,7 @@ static bool share_host_network(const struct spec *a, const struct spec *b)
            (b->options.network_host && uses_host_network(a));
 }
 
-struct tie tie_between(const struct tenant *a, const struct tenant *b)
+struct tie tie_between(const struct resident *a, const struct resident *b)
 {
     const struct spec *one = &a->service->spec, *other = &b->service->spec;
     if (a == b || !a->may_be_tied || !b->may_be_tied)
@@ -206,20 +206,20 @@ struct tie tie_between(const struct tenant *a, const struct tenant *b)
     return shared_mount(a, b, may_follow);
 }
 
-void tenant_find_group(struct tenant *tenant)
+void resident_find_group(struct resident *resident)
 {
-    const struct lookup *lookup = tenant->lookup;
+    const struct lookup *lookup = resident->lookup;
     size_t services_n = lookup->view->services_n;
-    if (tenant->group)
+    if (resident->group)
         return;
-    struct tenant **group = mem_alloc(1, sizeof(struct tenant *));
-    cleanup_free bool *joined = mem_alloc(tenant->may_be_tied ? services_n : 0, sizeof(bool));
+    struct resident **group = mem_alloc(1, sizeof(struct resident *));
+    cleanup_free bool *joined = mem_alloc(resident->may_be_tied ? services_n : 0, sizeof(bool));
     size_t n = 1;
-    group[0] = tenant;
-    for (size_t i = 0; i < n && tenant->may_be_tied; i++)
+    group[0] = resident;
+    for (size_t i = 0; i < n && resident->may_be_tied; i++)
         for (size_t k = 0; k < services_n; k++) {
-            struct tenant *other = tenant_at(lookup, k);
-            bool known = other == tenant || joined[k];
+            struct resident *other = resident_at(lookup, k);
+            bool known = other == resident || joined[k];
             if (other->group || (known && other->follows && group[i]->follows))
                 continue;
             enum tie_kind kind = tie_between(group[i], other).kind;
@@ -228,7 +228,7 @@ void tenant_find_group(struct tenant *tenant)
             if (kind == TIE_NONE || known)
                 continue;
             joined[k] = true;
-            group = mem_resize(group, n + 1, sizeof(struct tenant *));
+            group = mem_resize(group, n + 1, sizeof(struct resident *));
             group[n++] = other;
         }
     for (size_t i = 0; i < n; i++) {
@@ -245,9 +245,9 @@ static bool mounts_source(const struct spec *spec, const struct mount_spec *moun
     return false;
 }
 
-bool colocation_are_as_in(const struct tenant *tenant, const struct spec *old)
+bool colocation_are_as_in(const struct resident *resident, const struct spec *old)
 {
-    const struct spec *spec = &tenant->service->spec;
+    const struct spec *spec = &resident->service->spec;
     if (old == spec)
         return true;
     if ((spec->options.network_host && !old->options.network_host) ||

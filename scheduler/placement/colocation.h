@@ -2,17 +2,17 @@
 /*
  * colocation - find the services that should run on the same node, and group them.
  *
- * A "tie" is a reason to keep two services together, and a "tenant" is a service with its ties. The
- * home of a volume is the node that holds its data. A "group" is a tenant and all tenants that it
- * is tied to. The "view" is the input of one run of the scheduler, and the "plan" is its output.
- * Groups are computed on first use and kept for one plan, so a service without mounts, devices or
- * the host's network costs nothing.
+ * A "tie" is a reason to keep two services together, and a "resident" is a service with its ties.
+ * The home of a volume is the node that holds its data. A "group" is a resident and all residents
+ * that it is tied to. The "view" is the input of one run of the scheduler, and the "plan" is its
+ * output. Groups are computed on first use and kept for one plan, so a service without mounts,
+ * devices or the host's network costs nothing.
  */
 #ifndef WHERRY_SCHEDULER_PLACEMENT_COLOCATION_H
 #define WHERRY_SCHEDULER_PLACEMENT_COLOCATION_H
 
 #include "scheduler/lookup.h"
-#include "store/storage/locate_task_data.h"
+#include "store/storage/datasets.h"
 
 enum tie_kind {
     TIE_NONE,
@@ -35,48 +35,48 @@ struct tie {
 struct verdict;
 
 /* What one plan knows of a service. */
-struct tenant {
+struct resident {
     const struct lookup *lookup;
     const struct service_tasks *tasks;
     const struct service *service;
-    struct path_uses uses; /* its host paths; empty while nodes do not report paths */
-    struct datasets data;  /* the stored data that its first replica mounts */
-    bool may_be_tied;      /* it has a mount or setting that could cause a tie */
-    bool follows;          /* it has a tie of TIE_HOST_PATH or later; set with @group */
-    struct tenant **group; /* itself and all tenants that it is tied to, directly or not */
+    struct path_uses uses;   /* its host paths; empty while nodes do not report paths */
+    struct datasets data;    /* the stored data that its first replica mounts */
+    bool may_be_tied;        /* it has a mount or setting that could cause a tie */
+    bool follows;            /* it has a tie of TIE_HOST_PATH or later; set with @group */
+    struct resident **group; /* itself and all residents that it is tied to, directly or not */
     size_t group_n;
     int64_t *planned; /* tasks that this plan has placed, for each node of the view */
     /* The cached results of affinity_own_verdicts() and affinity_verdicts(), and the
-     * tenants.version at which each was computed. */
+     * residents.version at which each was computed. */
     struct verdict *own;
     struct verdict *verdicts;
     uint64_t own_version, verdicts_version;
 };
 
-/* All tenants of a plan. lookup_init() creates this struct. */
-struct tenants {
-    struct tenant *list; /* in the order of the view's services */
-    uint64_t version;    /* counts the placements that may change a verdict */
+/* All residents of a plan. lookup_init() creates this struct. */
+struct residents {
+    struct resident *list; /* in the order of the view's services */
+    uint64_t version;      /* counts the placements that may change a verdict */
 };
 
-/* Free @tenants, which belong to @view. */
-void tenants_free(struct tenants *tenants, const struct view *view);
+/* Free @residents, which belong to @view. */
+void residents_free(struct residents *residents, const struct view *view);
 
-/* Return the tenant of @service, or NULL if the service is not in the view. */
-struct tenant *tenant_of(const struct lookup *lookup, const struct service *service);
+/* Return the resident of @service, or NULL if the service is not in the view. */
+struct resident *resident_of(const struct lookup *lookup, const struct service *service);
 
-/* Return the tenant of the service at index @at in the view. */
-struct tenant *tenant_at(const struct lookup *lookup, size_t at);
+/* Return the resident of the service at index @at in the view. */
+struct resident *resident_at(const struct lookup *lookup, size_t at);
 
-/* Compute the group of @tenant, and store it in every member of the group. */
-void tenant_find_group(struct tenant *tenant);
+/* Compute the group of @resident, and store it in every member of the group. */
+void resident_find_group(struct resident *resident);
 
-/* Return the strongest direct tie between two tenants. */
-struct tie tie_between(const struct tenant *a, const struct tenant *b);
+/* Return the strongest direct tie between two residents. */
+struct tie tie_between(const struct resident *a, const struct resident *b);
 
-/* True when @old, an earlier spec of @tenant, already had all the mounts and network settings that
- * cause its current ties. */
-bool colocation_are_as_in(const struct tenant *tenant, const struct spec *old);
+/* True when @old, an earlier spec of @resident, already had all the mounts and network settings
+ * that cause its current ties. */
+bool colocation_are_as_in(const struct resident *resident, const struct spec *old);
 
 /* Return true if the host path of @use can tie a service to a node. System paths, sockets, and
  * files that the nodes share cannot. */
@@ -85,7 +85,7 @@ bool colocation_path_is_local(const struct lookup *lookup, const struct path_use
 /* Return true if @spec has host-gateway in its extra_hosts. */
 bool colocation_uses_gateway(const struct spec *spec);
 
-/* True when @tenant mounts a named volume that has no home yet. */
-bool tenant_has_new_volume(const struct tenant *tenant);
+/* True when @resident mounts a named volume that has no home yet. */
+bool resident_has_new_volume(const struct resident *resident);
 
 #endif

@@ -3,12 +3,12 @@
 
 #include "base/base.h"
 #include "scheduler/rollout/supervise.h"
-#include "scheduler/storage/slot_volume_node.h"
+#include "scheduler/storage/slot_home.h"
 #include "store/spec/lifecycle.h"
 #include "store/spec/pre_start.h"
 #include "store/spec/sidecars.h"
-#include "store/task/task_outdated.h"
 #include "store/task/task_serving.h"
+#include "store/task/task_standing.h"
 
 bool service_is_companion(const struct service *service)
 {
@@ -111,7 +111,7 @@ static bool can_run_twice(const struct lookup *lookup, const struct service *ser
     bool writes = false;
     for (size_t i = 0; i < service->spec.mounts_n; i++)
         writes |= !service->spec.mounts[i].read_only;
-    return (!writes || starts_first) && !slot_has_data(lookup, service, slot);
+    return (!writes || starts_first) && !slot_home_has_data(lookup, service, slot);
 }
 
 bool companions_can_overlap(const struct lookup *lookup, const struct service *host, int64_t slot,
@@ -132,7 +132,7 @@ static bool is_tied(const struct service *service, const struct service *host,
 {
     const bool is_needed = is_needed_by(service, host);
     const bool is_changed_alone = service->revision_ms > host->revision_ms && !service->removed;
-    if (!task_is_outdated(host, task))
+    if (!task_standing_is_outdated(host, task))
         return is_needed && !is_changed_alone;
     return is_needed || !is_changed_alone || !rollout_is_paused(host);
 }
@@ -161,7 +161,8 @@ bool companion_goes_with_host(const struct lookup *lookup, const struct service 
 {
     const struct service_tasks *host = service->spec.sidecar ? find_host(lookup, service) : NULL;
     const struct task *own = host_of(host, task);
-    return own && task_is_outdated(host->service, own) && is_tied(service, host->service, own) &&
+    return own && task_standing_is_outdated(host->service, own) &&
+           is_tied(service, host->service, own) &&
            (task_is_healthy(task) ||
             task->revision == revision_beside(lookup, service, host->service, own->revision));
 }
@@ -179,7 +180,7 @@ const struct service *companion_left_partner(const struct lookup *lookup,
         if (task->desired == DESIRED_RUN &&
             revision_beside(lookup, service, partner, task->revision))
             return partner;
-        next_serves |= !task_is_outdated(partner, task) && task_works(task);
+        next_serves |= !task_standing_is_outdated(partner, task) && task_works(task);
     }
     /* A rollout that is held back fills an empty slot with the revision before it. */
     const bool may_return =
@@ -210,7 +211,7 @@ bool companion_yields(const struct planner *planner, const struct service *servi
     const struct service_tasks *host = find_host(&planner->lookup, service);
     const struct task *own = host_of(host, task);
     return !own || own->desired != DESIRED_RUN || is_ended(planner, own) ||
-           (service->removed && !task_is_outdated(host->service, own));
+           (service->removed && !task_standing_is_outdated(host->service, own));
 }
 
 bool companion_is_behind(const struct planner *planner, const struct service *service,

@@ -12,7 +12,7 @@
 #define WHERRY_SCHEDULER_PLACEMENT_COMPANION_H
 
 #include "scheduler/planner.h"
-#include "store/spec/runs_beside.h"
+#include "store/spec/companion.h"
 
 #include <stddef.h>
 

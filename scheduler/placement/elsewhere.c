@@ -4,12 +4,12 @@
 #include "scheduler/failover/patience.h"
 #include "scheduler/placement/companion.h"
 #include "scheduler/placement/filter.h"
-#include "scheduler/storage/slot_volume_node.h"
+#include "scheduler/storage/slot_home.h"
 
 #include "base/mem.h"
 #include "base/reason.h"
 #include "base/text/plural.h"
-#include "store/task/task_outdated.h"
+#include "store/task/task_standing.h"
 
 #include <inttypes.h>
 
@@ -32,7 +32,8 @@ static bool keeps_failing(const struct planner *planner, const struct service *s
     int64_t doublings = task->hops < ELSEWHERE_DOUBLINGS_MAX ? task->hops : ELSEWHERE_DOUBLINGS_MAX;
     size_t place;
     return task->desired == DESIRED_RUN && task->state == TASK_WAITING &&
-           !task_is_outdated(service, task) && task->attempts >= ELSEWHERE_ATTEMPTS << doublings &&
+           !task_standing_is_outdated(service, task) &&
+           task->attempts >= ELSEWHERE_ATTEMPTS << doublings &&
            lookup_node(&planner->lookup, task->node_id, &place) &&
            planner->view->nodes[place].status == NODE_UP;
 }
@@ -66,7 +67,7 @@ static const struct task *pick(const struct planner *planner, const struct servi
             (keeps_failing(planner, service->service, task) ||
              is_left_behind(planner, service->service, task)) &&
             !companions_have_written(&planner->lookup, service->service, task) &&
-            !slot_has_data(&planner->lookup, service->service, task->slot))
+            !slot_home_has_data(&planner->lookup, service->service, task->slot))
             found = task;
     }
     return found;
@@ -89,7 +90,7 @@ static const struct node_ledger *find(const struct planner *planner, const struc
     for (size_t i = 0; i < planner->ledger.n; i++) {
         const struct node_ledger *page = &planner->ledger.nodes[i];
         if (page->node->id == from_id || page->failing ||
-            filter_node(demand, page) != REFUSED_MAX ||
+            filter_node(demand, page) != NOT_REFUSED ||
             is_shutting_down(planner->view, page->node->id))
             continue;
         if (!best || page->own < best->own || (page->own == best->own && page->tasks < best->tasks))

@@ -4,7 +4,7 @@
 #include "scheduler/placement/affinity.h"
 #include "scheduler/placement/companion.h"
 #include "scheduler/placement/device_fit.h"
-#include "scheduler/placement/sleep_reservation.h"
+#include "scheduler/placement/sleep_share.h"
 #include "scheduler/storage/copy_disk_space.h"
 #include "scheduler/storage/volume_affinity.h"
 
@@ -30,7 +30,7 @@ static void seek_homes(struct demand *demand, const struct lookup *lookup, const
             continue;
         if (!volume->node_id && volume_is_replicated(volume->row)) {
             demand->needs_drbd = true;
-            demand->copy_bytes += copy_planned_size(volume->row);
+            demand->copy_bytes += copy_size_planned(volume->row);
         }
         if (!volume->node_id)
             demand->homeless |= spec == demand->spec;
@@ -47,19 +47,20 @@ static bool is_room_anywhere(const struct demand *demand, const struct lookup *l
     for (size_t i = 0; i < lookup->view->nodes_n; i++) {
         const struct node *node = &lookup->view->nodes[i];
         if (node->status == NODE_UP && node->availability == AVAILABLE_ACTIVE &&
-            node_can_replicate(node) && filter_machine(demand->spec, node) == REFUSED_MAX &&
+            node_can_replicate(node) && filter_machine(demand->spec, node) == NOT_REFUSED &&
             copy_disk_space_left(lookup, node->id) >= demand->copy_bytes)
             return true;
     }
     return false;
 }
 
-/* Return the node to which a live move is taking the volumes of @tenant, or 0. */
-static int64_t find_next_home(const struct tenant *tenant)
+/* Return the node to which a live move is taking the volumes of @resident, or 0. */
+static int64_t find_next_home(const struct resident *resident)
 {
-    for (size_t i = 0; tenant && tenant->service->spec.replicas == 1 && i < tenant->tasks->n; i++)
-        if (tenant->tasks->tasks[i]->move_group != 0 && tenant->tasks->tasks[i]->move_to > 0)
-            return tenant->tasks->tasks[i]->move_to;
+    for (size_t i = 0; resident && resident->service->spec.replicas == 1 && i < resident->tasks->n;
+         i++)
+        if (resident->tasks->tasks[i]->move_group != 0 && resident->tasks->tasks[i]->move_to > 0)
+            return resident->tasks->tasks[i]->move_to;
     return 0;
 }
 
@@ -73,7 +74,7 @@ void demand_init(struct demand *demand, const struct lookup *lookup, const struc
     if (spec->mounts_n > 0 || spec->options.devices_n > 0 ||
         options_request_devices(&spec->options) || spec->options.network_host ||
         spec->options.extra_hosts_n > 0 || lookup->companions_n > 0)
-        demand->tenant = tenant_of(lookup, service);
+        demand->resident = resident_of(lookup, service);
     if (spec->mode == MODE_GLOBAL)
         return;
     demand->max_per_node = filter_has_node_port(spec) ? 1 : spec->max_per_node;
@@ -87,9 +88,9 @@ void demand_init(struct demand *demand, const struct lookup *lookup, const struc
     }
     int64_t tied =
         demand->homeless && demand->home == HOME_ANY ? volume_affinity_tied(lookup, service) : 0;
-    demand->home = find_next_home(demand->tenant) ?: tied ?: demand->home;
+    demand->home = find_next_home(demand->resident) ?: tied ?: demand->home;
     if (demand->copy_bytes > 0 &&
-        (!demand->tenant || demand->home != HOME_ANY || !is_room_anywhere(demand, lookup)))
+        (!demand->resident || demand->home != HOME_ANY || !is_room_anywhere(demand, lookup)))
         demand->copy_bytes = 0;
 }
 
@@ -97,9 +98,9 @@ bool filter_home_is_away(const struct lookup *lookup, const struct service *serv
                          size_t size)
 {
     const bool may_wait = service->spec.mode != MODE_GLOBAL && service->spec.mounts_n > 0;
-    const struct tenant *tenant = may_wait ? tenant_of(lookup, service) : NULL;
-    for (size_t i = 0; tenant && i < tenant->data.list_n; i++) {
-        const struct dataset *data = &tenant->data.list[i];
+    const struct resident *resident = may_wait ? resident_of(lookup, service) : NULL;
+    for (size_t i = 0; resident && i < resident->data.list_n; i++) {
+        const struct dataset *data = &resident->data.list[i];
         const char *holds = data->volume ? replication_holds_tasks(data->volume) : NULL;
         if (holds) {
             snprintf(out, size, "volume %.60s to %s", data->name, holds);
@@ -119,13 +120,13 @@ bool filter_home_is_away(const struct lookup *lookup, const struct service *serv
 
 bool demand_is_unsettled(const struct demand *demand)
 {
-    return demand->homeless || (demand->tenant && demand->tenant->may_be_tied);
+    return demand->homeless || (demand->resident && demand->resident->may_be_tied);
 }
 
 void demand_settle(struct demand *demand, const struct lookup *lookup, int64_t node_id)
 {
-    if (demand->tenant)
-        affinity_on_placed(demand->tenant, node_id);
+    if (demand->resident)
+        affinity_on_placed(demand->resident, node_id);
     if (!demand->homeless)
         return;
     for (size_t i = 0; i < demand->spec->mounts_n; i++) {
@@ -154,13 +155,13 @@ enum refusal filter_machine(const struct spec *spec, const struct node *node)
         return REFUSED_PLATFORM;
     if (!has_runtime(spec, node))
         return REFUSED_RUNTIME;
-    return node_fit_constraints(spec, node) ? REFUSED_MAX : REFUSED_CONSTRAINT;
+    return node_fit_constraints(spec, node) ? NOT_REFUSED : REFUSED_CONSTRAINT;
 }
 
 bool filter_global(const struct spec *spec, const struct node *node)
 {
     return !node->witness && node->availability != AVAILABLE_DRAIN &&
-           filter_machine(spec, node) == REFUSED_MAX;
+           filter_machine(spec, node) == NOT_REFUSED;
 }
 
 enum refusal filter_room(const struct demand *demand, const struct node_ledger *page)
@@ -187,25 +188,25 @@ enum refusal filter_room(const struct demand *demand, const struct node_ledger *
         return REFUSED_MAX_PER_NODE;
     if (demand->publisher && port_holders_clash(demand->lookup, demand->publisher, page->node->id))
         return REFUSED_PORT;
-    return REFUSED_MAX;
+    return NOT_REFUSED;
 }
 
 static enum refusal filter_needs(const struct demand *demand, const struct node *node)
 {
     enum refusal refusal = filter_machine(demand->spec, node);
-    if (refusal != REFUSED_MAX)
+    if (refusal != NOT_REFUSED)
         return refusal;
     if (demand->home != HOME_ANY && demand->home != node->id)
         return REFUSED_VOLUME;
     if (demand->needs_drbd && !node_can_replicate(node))
         return REFUSED_DRBD;
-    struct tenant *tenant = demand->tenant;
-    if (tenant && demand->copy_bytes > 0 &&
-        copy_disk_space_left(tenant->lookup, node->id) < demand->copy_bytes)
+    struct resident *resident = demand->resident;
+    if (resident && demand->copy_bytes > 0 &&
+        copy_disk_space_left(resident->lookup, node->id) < demand->copy_bytes)
         return REFUSED_DRBD;
-    if (tenant && (tenant->may_be_tied || tenant->uses.n > 0 ||
-                   options_request_devices(&demand->spec->options)))
-        refusal = affinity_verdicts(tenant)[node - tenant->lookup->view->nodes].refusal;
+    if (resident && (resident->may_be_tied || resident->uses.n > 0 ||
+                     options_request_devices(&demand->spec->options)))
+        refusal = affinity_verdicts(resident)[node - resident->lookup->view->nodes].refusal;
     return refusal;
 }
 
@@ -225,9 +226,9 @@ static enum refusal filter_suitable(const struct demand *demand, const struct no
 bool filter_fits_undrained(const struct demand *demand, const struct node_ledger *page)
 {
     const enum refusal refusal = filter_node(demand, page);
-    return refusal == REFUSED_MAX ||
-           (refusal == REFUSED_DRAINING && filter_needs(demand, page->node) == REFUSED_MAX &&
-            filter_room(demand, page) == REFUSED_MAX);
+    return refusal == NOT_REFUSED ||
+           (refusal == REFUSED_DRAINING && filter_needs(demand, page->node) == NOT_REFUSED &&
+            filter_room(demand, page) == NOT_REFUSED);
 }
 
 bool filter_avoids_unreachable(const struct demand *demand, const struct node *node)
@@ -238,7 +239,7 @@ bool filter_avoids_unreachable(const struct demand *demand, const struct node *n
         return false;
     for (size_t i = 0; i < demand->view->nodes_n; i++) {
         const struct node *other = &demand->view->nodes[i];
-        if (!other->unreachable && filter_suitable(demand, other) == REFUSED_MAX)
+        if (!other->unreachable && filter_suitable(demand, other) == NOT_REFUSED)
             return true;
     }
     return false;
@@ -247,7 +248,7 @@ bool filter_avoids_unreachable(const struct demand *demand, const struct node *n
 enum refusal filter_node(const struct demand *demand, const struct node_ledger *page)
 {
     const enum refusal refusal = filter_suitable(demand, page->node);
-    if (refusal != REFUSED_MAX)
+    if (refusal != NOT_REFUSED)
         return refusal;
     return filter_avoids_unreachable(demand, page->node) ? REFUSED_UNREACHABLE
                                                          : filter_room(demand, page);

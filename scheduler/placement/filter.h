@@ -19,12 +19,12 @@ enum {
 struct demand {
     const struct view *view;
     const struct spec *spec;
-    int64_t home;          /* the node where its volumes are, or HOME_ANY or HOME_NONE */
-    bool homeless;         /* a volume of it gets its home with the first replica */
-    bool needs_drbd;       /* such a volume is replicated */
-    int64_t copy_bytes;    /* the room that those need; 0: none, or no node has it */
-    int64_t max_per_node;  /* 0: no limit */
-    struct tenant *tenant; /* for affinity.h; NULL: it has nothing that those rules look at */
+    int64_t home;              /* the node where its volumes are, or HOME_ANY or HOME_NONE */
+    bool homeless;             /* a volume of it gets its home with the first replica */
+    bool needs_drbd;           /* such a volume is replicated */
+    int64_t copy_bytes;        /* the room that those need; 0: none, or no node has it */
+    int64_t max_per_node;      /* 0: no limit */
+    struct resident *resident; /* for affinity.h; NULL: it has nothing that those rules look at */
     const struct lookup *lookup;
     const struct service *publisher; /* its service, if that has host-mode ports; else NULL */
 };
@@ -46,7 +46,7 @@ bool demand_is_unsettled(const struct demand *demand);
 /* A replica was placed on node @node_id, which becomes the home of its volumes that have none. */
 void demand_settle(struct demand *demand, const struct lookup *lookup, int64_t node_id);
 
-/* Why the node of @page refuses a replica, by what the node is; REFUSED_MAX when it does not. */
+/* Why the node of @page refuses a replica, by what the node is; NOT_REFUSED when it does not. */
 enum refusal filter_node(const struct demand *demand, const struct node_ledger *page);
 
 /* Return true if other nodes cannot reach @node, and the replica could run on one of them if that
@@ -66,7 +66,7 @@ const char *refusal_text_of_one(enum refusal refusal);
 enum refusal filter_room(const struct demand *demand, const struct node_ledger *page);
 
 /* Why a task of @spec cannot run on @node, by what the machine is: its platform, OCI runtimes and
- * what the constraints ask for. REFUSED_MAX when it can. */
+ * what the constraints ask for. NOT_REFUSED when it can. */
 enum refusal filter_machine(const struct spec *spec, const struct node *node);
 
 /* True when a global service of @spec wants a task on @node, should that be up. */

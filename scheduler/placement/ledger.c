@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/placement/ledger.h"
 
-#include "scheduler/placement/sleep_reservation.h"
+#include "scheduler/placement/sleep_share.h"
 
 #include "base/container/vm_options.h"
 #include "base/mem.h"
-#include "store/task/task_kept_stopped.h"
+#include "store/task/task_hold.h"
 
 #include <stdlib.h>
 
@@ -64,9 +64,9 @@ int64_t ledger_resource_left(const struct node_ledger *page, const char *name)
 int64_t ledger_memory_of(const struct spec *spec)
 {
     int64_t bytes = spec->reservations.memory_bytes;
-    if (!options_have_vm(&spec->options))
+    if (!vm_options_are_set(&spec->options))
         return bytes;
-    struct vm_memory vm = vm_memory_of(spec->limits.memory_bytes, bytes);
+    struct vm_memory vm = vm_options_memory(spec->limits.memory_bytes, bytes);
     return minus(bytes, vm.program_bytes - vm.host_bytes);
 }
 
@@ -129,7 +129,7 @@ static bool failed_lately(const struct task *task, int64_t now_ms)
 {
     bool failed = task->state == TASK_FAILED || (task->state == TASK_WAITING && task->run > 0) ||
                   (task->state == TASK_RUNNING && task->health == HEALTH_UNHEALTHY);
-    return failed && !task_is_held(task) && minus(now_ms, task->state_ms) <= FAILING_MS;
+    return failed && !task_hold_applies(task) && minus(now_ms, task->state_ms) <= FAILING_MS;
 }
 
 static bool is_meant(const struct task *task)

@@ -18,9 +18,9 @@ enum {
 /* The page of one node. */
 struct node_ledger {
     const struct node *node;
-    int64_t cpu_left;    /* unreserved thousandths; below 0 when capacity shrank */
-    int64_t memory_left; /* unreserved bytes; likewise */
-    int64_t swapped;     /* reserved bytes that memory_left leaves out (sleep_reservation.h) */
+    int64_t cpu_left;             /* unreserved thousandths; below 0 when capacity shrank */
+    int64_t memory_left;          /* unreserved bytes; likewise */
+    int64_t swapped;              /* reserved bytes that memory_left leaves out (sleep_share.h) */
     int64_t sleep_reservation;    /* the cluster's setting */
     int64_t taken[RESOURCES_MAX]; /* of each of the node's resources */
     int64_t used;                 /* reserved share of CPU plus that of memory, in millionths */

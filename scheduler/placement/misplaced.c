@@ -5,10 +5,10 @@
 #include "scheduler/placement/filter.h"
 #include "scheduler/placement/place.h"
 #include "scheduler/placement/rebalance.h"
-#include "scheduler/storage/slot_volume_node.h"
+#include "scheduler/storage/slot_home.h"
 
 #include "base/mem.h"
-#include "store/task/task_outdated.h"
+#include "store/task/task_standing.h"
 
 static bool has_steps(const struct plan *plan, const struct service *service)
 {
@@ -53,7 +53,8 @@ static const struct task *pick(const struct planner *planner, const struct servi
         const struct node *node = &planner->view->nodes[place];
         if (node->status != NODE_UP)
             continue;
-        if (task->desired != DESIRED_RUN || task->move_to != 0 || task_is_outdated(service, task))
+        if (task->desired != DESIRED_RUN || task->move_to != 0 ||
+            task_standing_is_outdated(service, task))
             return NULL;
         const char *reason = reason_to_leave(planner, service, node);
         if (!reason) {
@@ -61,7 +62,7 @@ static const struct task *pick(const struct planner *planner, const struct servi
             if (!task_is_healthy(task))
                 return NULL;
         } else if (!found && node->availability == AVAILABLE_ACTIVE &&
-                   !slot_has_data(&planner->lookup, service, task->slot)) {
+                   !slot_home_has_data(&planner->lookup, service, task->slot)) {
             found = task;
             *ret_reason = reason;
         }

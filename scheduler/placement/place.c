@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/placement/place.h"
 
-#include "scheduler/placement/stack_affinity.h"
+#include "scheduler/placement/stack_home.h"
 
 #include "base/base.h"
 
@@ -70,7 +70,7 @@ static void filter_best(struct placement *placement, size_t most)
     placement->heap_n = 0;
     for (; page < end && placement->heap_n < most; page++) {
         enum refusal refusal = filter_node(&placement->demand, page);
-        if (refusal == REFUSED_MAX)
+        if (refusal == NOT_REFUSED)
             heap[placement->heap_n++] = page;
         else
             placement->refused[refusal]++;
@@ -80,7 +80,7 @@ static void filter_best(struct placement *placement, size_t most)
     if (placement->shortlist)
         heap_mend(placement, true);
     for (; page < end; page++) {
-        if (!better(page, heap[0]) || filter_node(&placement->demand, page) != REFUSED_MAX)
+        if (!better(page, heap[0]) || filter_node(&placement->demand, page) != NOT_REFUSED)
             continue;
         heap[0] = page;
         sift_down(placement, 0, true);
@@ -162,7 +162,7 @@ static struct node_ledger *find_spread(struct placement *placement, const struct
         if (page == from && !may_stay)
             continue;
         enum refusal refusal = filter_node(&placement->demand, hold ? &as : page);
-        if (refusal != REFUSED_MAX) {
+        if (refusal != NOT_REFUSED) {
             placement->refused[refusal]++;
             continue;
         }
@@ -227,7 +227,7 @@ bool placement_take(struct placement *placement, int64_t *ret_node_id)
         return true;
     }
     enum refusal refusal = filter_room(&placement->demand, page);
-    if (refusal != REFUSED_MAX) {
+    if (refusal != NOT_REFUSED) {
         placement->refused[refusal]++;
         placement->heap[0] = placement->heap[--placement->heap_n];
     }
@@ -244,7 +244,7 @@ static void take_page(struct placement *placement, struct node_ledger *page)
         return;
     }
     enum refusal refusal = filter_room(&placement->demand, page);
-    for (size_t i = 0; refusal != REFUSED_MAX && i < placement->heap_n; i++) {
+    for (size_t i = 0; refusal != NOT_REFUSED && i < placement->heap_n; i++) {
         if (placement->heap[i] != page)
             continue;
         placement->refused[refusal]++;
@@ -279,7 +279,7 @@ bool placement_take_after(struct placement *placement, int64_t from_id, bool hol
     after.own--;
     after.lasting--;
     struct node_ledger *page = best_besides(placement, from);
-    if (may_stay && filter_node(&placement->demand, hold ? &after : from) == REFUSED_MAX &&
+    if (may_stay && filter_node(&placement->demand, hold ? &after : from) == NOT_REFUSED &&
         (!page || stays_on(&after, page)))
         page = from;
     if (!page)
@@ -300,7 +300,7 @@ bool placement_take_again(struct placement *placement, int64_t from_id, int64_t 
     struct node_ledger *from = &planner->ledger.nodes[place];
     struct node_ledger after = *from;
     after.own--;
-    if (filter_node(&placement->demand, &after) != REFUSED_MAX)
+    if (filter_node(&placement->demand, &after) != NOT_REFUSED)
         return false;
     from->lasting--;
     take_page(placement, from);
@@ -312,12 +312,12 @@ enum refusal placement_take_told(struct placement *placement, struct node_ledger
 {
     prepare(placement, true);
     enum refusal refusal = filter_node(&placement->demand, page);
-    if (refusal != REFUSED_MAX)
+    if (refusal != NOT_REFUSED)
         return refusal;
     if (placement->spread.levels > 0)
         spread_add(&placement->spread, (size_t)(page - placement->planner->ledger.nodes), 1);
     take_page(placement, page);
-    return REFUSED_MAX;
+    return NOT_REFUSED;
 }
 
 bool placement_take_on(struct placement *placement, int64_t node_id, int64_t refused[REFUSED_MAX])
@@ -328,7 +328,7 @@ bool placement_take_on(struct placement *placement, int64_t node_id, int64_t ref
     check(found);
     struct node_ledger *page = &planner->ledger.nodes[place];
     enum refusal refusal = filter_node(&placement->demand, page);
-    if (refusal != REFUSED_MAX) {
+    if (refusal != NOT_REFUSED) {
         refused[refusal]++;
         return false;
     }
@@ -354,7 +354,7 @@ bool placement_after(struct placement *placement, const struct task *task,
     refused[filter_node(&placement->demand, &page)]--;
     ledger_return(&page, lookup_spec(lookup, placement->service->service, task));
     enum refusal refusal = filter_node(&placement->demand, &page);
-    if (refusal == REFUSED_MAX)
+    if (refusal == NOT_REFUSED)
         return true;
     refused[refusal]++;
     return false;

@@ -2,7 +2,7 @@
 #include "scheduler/placement/quota_cap.h"
 
 #include "base/base.h"
-#include "store/quota/room_to_move_task.h"
+#include "store/quota/quota_rooms.h"
 
 bool quota_cap_holds(struct planner *planner, const struct service *service, int64_t slot,
                      int64_t placed)

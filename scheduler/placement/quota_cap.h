@@ -21,7 +21,7 @@ bool quota_cap_holds(struct planner *planner, const struct service *service, int
 bool quota_limits_memory(const struct view *view, int64_t service_id);
 
 /* Return false if a memory quota has no room for a task of the service and its replacement to run
- * at the same time (store/quota/room_to_move_task.h). */
+ * at the same time (store/quota/quota_rooms.h). */
 bool quota_fits_twice(const struct view *view, int64_t service_id);
 
 #endif

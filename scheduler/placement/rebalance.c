@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/placement/rebalance.h"
 
-#include "scheduler/failover/site_link_failure.h"
+#include "scheduler/failover/site_cut.h"
 #include "scheduler/placement/affinity.h"
 #include "scheduler/placement/companion.h"
 #include "scheduler/placement/filter.h"
@@ -9,11 +9,11 @@
 #include "scheduler/placement/spread.h"
 #include "scheduler/rollout/replace_task.h"
 #include "scheduler/rollout/supervise.h"
-#include "scheduler/storage/slot_volume_node.h"
+#include "scheduler/storage/slot_home.h"
 
 #include "base/mem.h"
 #include "store/storage/storage.h"
-#include "store/task/task_outdated.h"
+#include "store/task/task_standing.h"
 
 /* True while a task is on its way somewhere. One that ends again and again goes nowhere. */
 static bool is_moving(const struct planner *planner, const struct task *task)
@@ -136,8 +136,8 @@ static const struct task *pick(const struct planner *planner, const struct servi
         const struct task *task = service->tasks[i];
         if (task->node_id == node_id && task->desired == DESIRED_RUN &&
             replace_is_unnoticed(planner, service, task) &&
-            !task_is_outdated(service->service, task) &&
-            !slot_has_data(&planner->lookup, service->service, task->slot) &&
+            !task_standing_is_outdated(service->service, task) &&
+            !slot_home_has_data(&planner->lookup, service->service, task->slot) &&
             !companions_have_written(&planner->lookup, service->service, task) &&
             !has_fixed_companion(planner, task))
             return task;
@@ -158,7 +158,7 @@ static const struct node_ledger *best_target(struct planner *planner, const stru
     const struct node_ledger *best = NULL;
     for (size_t i = 0; i < planner->ledger.n; i++) {
         const struct node_ledger *page = &planner->ledger.nodes[i];
-        if (filter_node(demand, page) != REFUSED_MAX)
+        if (filter_node(demand, page) != NOT_REFUSED)
             continue;
         int64_t steady_ms = site_cut_steady_at_ms(planner->view, page->node);
         if (planner->view->now_ms < steady_ms) {
@@ -196,7 +196,7 @@ static bool spread_one(struct planner *planner, const struct service_tasks *serv
         const struct node_ledger *page = &planner->ledger.nodes[i];
         int order = to ? spread_compare(&spread, i, place_of(planner, to)) : -1;
         if ((order < 0 || (order == 0 && page->own < to->own)) &&
-            filter_node(demand, page) == REFUSED_MAX)
+            filter_node(demand, page) == NOT_REFUSED)
             to = page;
     }
     const struct task *task = NULL;

@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "store/spec/lifecycle.h"
 #include "store/task/run_once.h"
-#include "store/task/task_outdated.h"
+#include "store/task/task_standing.h"
 
 #include <stdio.h>
 #include <sys/param.h>
@@ -34,7 +34,8 @@ static bool is_serving(const struct lookup *lookup, const struct service_tasks *
     bool job = mode_is_job(service->service->spec.mode);
     for (size_t i = 0; i < service->n; i++) {
         const struct task *task = service->tasks[i];
-        if (!job && is_rolling(service->service) && task_is_outdated(service->service, task))
+        if (!job && is_rolling(service->service) &&
+            task_standing_is_outdated(service->service, task))
             continue;
         bool done = task->state == TASK_COMPLETE && task->desired == DESIRED_RUN;
         if (done && (job || !healthy))
@@ -67,7 +68,7 @@ static bool is_completed(const struct lookup *lookup, const struct service_tasks
         if (task->desired != DESIRED_RUN || (!global && task->slot > spec->replicas))
             continue;
         wanted++;
-        bool current = !task_is_outdated(service->service, task);
+        bool current = !task_standing_is_outdated(service->service, task);
         if (current && task->state == TASK_COMPLETE)
             completed++;
         if (current && task->state == TASK_FAILED)

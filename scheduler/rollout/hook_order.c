@@ -6,8 +6,8 @@
 #include "scheduler/rollout/depends.h"
 #include "scheduler/rollout/supervise.h"
 #include "store/spec/lifecycle.h"
-#include "store/task/task_outdated.h"
 #include "store/task/task_serving.h"
+#include "store/task/task_standing.h"
 
 #include <sys/param.h>
 
@@ -32,7 +32,7 @@ static bool is_coming(struct planner *planner, const struct service_tasks *tasks
         return true;
     for (size_t i = 0; i < tasks->n; i++) {
         const struct task *task = tasks->tasks[i];
-        if (task->desired != DESIRED_RUN || task_is_outdated(service, task))
+        if (task->desired != DESIRED_RUN || task_standing_is_outdated(service, task))
             continue;
         wanted++;
         if (task->stopped || task->state == TASK_COMPLETE || task_works(task))

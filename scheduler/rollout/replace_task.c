@@ -11,11 +11,11 @@
 #include "scheduler/rollout/stop_order.h"
 #include "scheduler/rollout/supervise.h"
 #include "scheduler/storage/replication.h"
-#include "scheduler/storage/slot_volume_node.h"
+#include "scheduler/storage/slot_home.h"
 #include "store/storage/storage.h"
 #include "store/task/run_once.h"
-#include "store/task/task_outdated.h"
 #include "store/task/task_serving.h"
+#include "store/task/task_standing.h"
 
 #include <sys/param.h>
 
@@ -36,7 +36,7 @@ static int64_t serving_revision(const struct slots *slots)
         const struct task *task = slots->service->tasks[i];
         if (task->desired != DESIRED_RUN || !task_works(task))
             continue;
-        if (task_is_outdated(slots_service(slots), task))
+        if (task_standing_is_outdated(slots_service(slots), task))
             older = MAX(older, task->revision);
         else
             own = task->revision;
@@ -93,7 +93,7 @@ static bool can_overlap(const struct lookup *lookup, const struct service *servi
     const struct spec *spec = &service->spec;
     return !spec->options.network_host && !spec->single && !spec->stateful.on &&
            !has_bare_address(service) && !service_is_companion(service) &&
-           !slot_has_data(lookup, service, slot);
+           !slot_home_has_data(lookup, service, slot);
 }
 
 /* An update, unlike a move, brings other mounts, and puts the second task on the same node. */
@@ -163,8 +163,8 @@ bool replace_must_finish(const struct planner *planner, const struct service *se
 {
     const struct view *view = planner->view;
     return task_may_be_working(task) &&
-           service_runs_once(service, lookup_spec(&planner->lookup, service, task), view->services,
-                             view->services_n) &&
+           run_once_applies_to_service(service, lookup_spec(&planner->lookup, service, task),
+                                       view->services, view->services_n) &&
            (cause != REPLACE_UPDATE ||
             service_is_migration(service, view->services, view->services_n));
 }
@@ -223,7 +223,7 @@ static bool another_serves(const struct planner *planner, const struct service_t
 {
     for (size_t i = 0; i < service->n; i++) {
         const struct task *other = service->tasks[i];
-        if (other != task && other->desired == DESIRED_RUN && task_is_known_to_serve(other) &&
+        if (other != task && other->desired == DESIRED_RUN && task_serving_is_known(other) &&
             is_on_live_node(&planner->lookup, other))
             return true;
     }
@@ -233,7 +233,7 @@ static bool another_serves(const struct planner *planner, const struct service_t
 bool replace_is_unnoticed(const struct planner *planner, const struct service_tasks *service,
                           const struct task *task)
 {
-    return task_is_known_to_serve(task) &&
+    return task_serving_is_known(task) &&
            (starts_first(planner, service->service, task, task->revision, REPLACE_MOVE) ||
             another_serves(planner, service, task));
 }
@@ -299,7 +299,7 @@ static bool are_remaining_starting(const struct lookup *lookup, const struct ser
         if (task->slot > service->service->spec.replicas || task->desired == DESIRED_END ||
             task_is_terminal(task->state) || !is_on_live_node(lookup, task))
             continue;
-        if (task_may_serve(task))
+        if (task_serving_is_possible(task))
             return false;
         is_coming |= task->attempts == 0 && !task->stopped && task->health != HEALTH_UNHEALTHY;
     }
@@ -317,8 +317,7 @@ static bool serves_for_remaining(const struct slots *slots, const struct task *t
         task = companion_host(planner, tasks->service, task->slot);
         tasks = lookup_service(&planner->lookup, tasks->service, tasks->service->spec.network_of);
     }
-    if (!task || !tasks || !task_is_known_to_serve(task) ||
-        !is_on_live_node(&planner->lookup, task))
+    if (!task || !tasks || !task_serving_is_known(task) || !is_on_live_node(&planner->lookup, task))
         return false;
     const int64_t since_ms = tasks->service->updated_ms;
     if (planner->view->now_ms - since_ms >= SCALE_DOWN_WAIT_MS ||
@@ -357,7 +356,7 @@ static bool take_home(struct slots *slots, const struct slot *slot, int64_t *ret
     struct planner *planner = slots->planner;
     size_t place;
     if (!slot_home(&planner->lookup, slots_service(slots), slot->id, &place) ||
-        placement_take_told(slots->placement, &planner->ledger.nodes[place]) != REFUSED_MAX)
+        placement_take_told(slots->placement, &planner->ledger.nodes[place]) != NOT_REFUSED)
         return false;
     *ret_node_id = planner->view->nodes[place].id;
     return true;
@@ -388,7 +387,7 @@ static bool take_told(struct slots *slots, const struct slot *slot, int64_t *ret
     }
     struct node_ledger *page = &planner->ledger.nodes[place];
     const enum refusal refusal = placement_take_told(slots->placement, page);
-    if (refusal != REFUSED_MAX) {
+    if (refusal != NOT_REFUSED) {
         planner_move(planner, slots_service(slots), task, 0, "%s %s",
                      str_or_empty(page->node->name), refusal_text_of_one(refusal));
         return false;
@@ -440,7 +439,7 @@ static bool fits_afterwards(struct slots *slots, const struct slot *slot)
     if (!task_is_terminal(slot->task->state))
         ledger_return(&page, lookup_spec(&planner->lookup, slots_service(slots), slot->task));
     const enum refusal refusal = filter_node(&slots->placement->demand, &page);
-    if (refusal == REFUSED_MAX)
+    if (refusal == NOT_REFUSED)
         return true;
     refused[refusal]++;
     note_refusals(slots, slot, refused);
@@ -490,7 +489,7 @@ static bool may_fill(struct slots *slots, const struct slot *slot, int64_t revis
             replication_is_busy(lookup, &service->spec);
         return false;
     }
-    return !ordered_holds_start(slots, slot, &slots->ordered_cursor) &&
+    return !stateful_order_holds_start(slots, slot, &slots->ordered_cursor) &&
            !waits_for_host(slots, slot) && !is_over_quota(slots, slot);
 }
 
@@ -526,7 +525,7 @@ static bool retire(struct slots *slots, const struct slot *slot)
         planner_end(planner, service, task, "service stopped");
     } else if (service->removed) {
         planner_end(planner, service, task, "service removed");
-    } else if (ordered_holds_surplus(slots, task) || serves_for_remaining(slots, task)) {
+    } else if (stateful_order_holds_surplus(slots, task) || serves_for_remaining(slots, task)) {
         return false;
     } else if (!slots_are_nodes(slots) || task->slot != task->node_id) {
         planner_end(planner, service, task, "scaled down");
@@ -623,8 +622,8 @@ static bool has_finished(const struct slots *slots, const struct slot *slot)
     const struct task *old = slot->task;
     return task_is_terminal(old->state) && slot->held->revision == old->revision &&
            (old->state == TASK_COMPLETE ||
-            service_runs_once(service, lookup_spec(&slots->planner->lookup, service, old),
-                              view->services, view->services_n));
+            run_once_applies_to_service(service, lookup_spec(&slots->planner->lookup, service, old),
+                                        view->services, view->services_n));
 }
 
 static void hand_over(struct slots *slots, struct slot *slot)
@@ -663,7 +662,7 @@ void replace_hand_over(struct slots *slots)
         } else if (!slot->held->ready && !task_is_terminal(slot->task->state)) {
             const char *why = str_or_empty(slot->held->message);
             note_unready(slots, slot, why, *why);
-        } else if (ordered_holds_stop(slots, slot)) {
+        } else if (stateful_order_holds_stop(slots, slot)) {
             /* It would take the turn of the replica that has failed since. */
             planner_end(slots->planner, slots_service(slots), steal(&slot->held),
                         "another replica is not healthy");

@@ -36,7 +36,7 @@ static void note_wait(struct slots *slots, const struct slot *slot, const struct
              str_or_empty(service->name), awaited->id);
 }
 
-bool ordered_holds_start(struct slots *slots, const struct slot *slot, size_t *cursor)
+bool stateful_order_holds_start(struct slots *slots, const struct slot *slot, size_t *cursor)
 {
     if (!starts_in_order(slots) || slot->state != SLOT_MISSING)
         return false;
@@ -48,7 +48,7 @@ bool ordered_holds_start(struct slots *slots, const struct slot *slot, size_t *c
     return true;
 }
 
-bool ordered_holds_surplus(const struct slots *slots, const struct task *task)
+bool stateful_order_holds_surplus(const struct slots *slots, const struct task *task)
 {
     const struct planner *planner = slots->planner;
     if (!starts_in_order(slots) || slots_service(slots)->stopped || task->desired != DESIRED_RUN)
@@ -64,7 +64,7 @@ bool ordered_holds_surplus(const struct slots *slots, const struct task *task)
     return false;
 }
 
-bool ordered_holds_stop(struct slots *slots, const struct slot *slot)
+bool stateful_order_holds_stop(struct slots *slots, const struct slot *slot)
 {
     int64_t allowed = rollout_policy(slots_service(slots))->parallelism;
     if (!stateful_of(slots)->on || !serves(slot))
@@ -78,20 +78,20 @@ bool ordered_holds_stop(struct slots *slots, const struct slot *slot)
     return false;
 }
 
-bool ordered_skips_queue(const struct slots *slots, const struct task *task)
+bool stateful_order_skips_queue(const struct slots *slots, const struct task *task)
 {
     return stateful_of(slots)->on &&
            (task->state != TASK_RUNNING || task->health == HEALTH_STARTING);
 }
 
-bool ordered_may_still_run(const struct slots *slots, const struct task *task,
-                           const struct node *node)
+bool stateful_order_may_still_run(const struct slots *slots, const struct task *task,
+                                  const struct node *node)
 {
     return stateful_waits_for_data(&slots_service(slots)->spec) && node->status != NODE_UP &&
            node->availability != AVAILABLE_DRAIN && !task_is_terminal(task->state);
 }
 
-void ordered_note_node(struct slots *slots, const struct task *task, const struct node *node)
+void stateful_order_note_node(struct slots *slots, const struct task *task, const struct node *node)
 {
     struct unplaced *unplaced = planner_unplaced(slots->planner, slots_service(slots), task->slot);
     snprintf(unplaced->waits_for, sizeof(unplaced->waits_for),

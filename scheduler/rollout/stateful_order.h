@@ -20,28 +20,29 @@
 
 /* True when the empty @slot has to wait for a lower slot. The wait is recorded in the plan. Start
  * with *@cursor at 0, and keep it while you go up through the slots. */
-bool ordered_holds_start(struct slots *slots, const struct slot *slot, size_t *cursor);
+bool stateful_order_holds_start(struct slots *slots, const struct slot *slot, size_t *cursor);
 
 /* True when @task, whose slot is no longer wanted, has to wait for the task of a higher slot to
  * stop. */
-bool ordered_holds_surplus(const struct slots *slots, const struct task *task);
+bool stateful_order_holds_surplus(const struct slots *slots, const struct task *task);
 
 /* True when the task of @slot serves and must keep running, because other replicas do not serve.
  * The wait is recorded in the plan. */
-bool ordered_holds_stop(struct slots *slots, const struct slot *slot);
+bool stateful_order_holds_stop(struct slots *slots, const struct slot *slot);
 
 /* True when @task may be replaced without waiting for the new tasks of other slots to become
  * healthy. That is so if @task has not come up itself, because the new tasks may be waiting for it.
  */
-bool ordered_skips_queue(const struct slots *slots, const struct task *task);
+bool stateful_order_skips_queue(const struct slots *slots, const struct task *task);
 
 /* True when @task, which should stop, may still run on @node, which is down, so that its slot must
  * stay empty. By draining the node, an operator confirms that the task no longer runs. */
-bool ordered_may_still_run(const struct slots *slots, const struct task *task,
-                           const struct node *node);
+bool stateful_order_may_still_run(const struct slots *slots, const struct task *task,
+                                  const struct node *node);
 
-/* Record in the plan that the slot of @task waits for @node. Call this if ordered_may_still_run()
- * returned true. */
-void ordered_note_node(struct slots *slots, const struct task *task, const struct node *node);
+/* Record in the plan that the slot of @task waits for @node. Call this if
+ * stateful_order_may_still_run() returned true. */
+void stateful_order_note_node(struct slots *slots, const struct task *task,
+                              const struct node *node);
 
 #endif

@@ -2,7 +2,7 @@
 #include "scheduler/rollout/stop_order.h"
 
 #include "base/base.h"
-#include "store/spec/stops_before.h"
+#include "store/spec/stop_order.h"
 
 /* A node that is down would never report the end of its task. */
 static bool is_running(const struct lookup *lookup, const struct service_tasks *service)
@@ -38,7 +38,7 @@ static bool service_stops_before(const void *items, size_t first, size_t then)
         return false;
     if (a->stack_id == b->stack_id)
         needs = needs_of(&a->spec, find_sibling, &(struct sibling){lookup, a});
-    return spec_stops_before(&a->spec, &needs, a->stack, b->stack, b->name);
+    return stop_order_is_before(&a->spec, &needs, a->stack, b->stack, b->name);
 }
 
 bool stop_order_holds(struct planner *planner, const struct service *service,
@@ -48,7 +48,8 @@ bool stop_order_holds(struct planner *planner, const struct service *service,
         planner->view->now_ms - service->updated_ms >= STOP_ORDER_WAIT_MS)
         return false;
     const size_t own = (size_t)(service - planner->view->services);
-    if (!stop_must_wait(&planner->lookup, planner->view->services_n, own, service_stops_before))
+    if (!stop_order_must_wait(&planner->lookup, planner->view->services_n, own,
+                              service_stops_before))
         return false;
     planner_wake(planner, service->updated_ms + STOP_ORDER_WAIT_MS);
     return true;

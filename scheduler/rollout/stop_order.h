@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stop_order - stop services in dependency order (store/spec/stops_before.h) when they are removed
+ * stop_order - stop services in dependency order (store/spec/stop_order.h) when they are removed
  * or stopped together.
  */
 #ifndef WHERRY_SCHEDULER_ROLLOUT_STOP_ORDER_H

@@ -4,10 +4,10 @@
 #include "scheduler/rollout/depends.h"
 
 #include "base/base.h"
-#include "base/text/shorten_message.h"
+#include "base/text/str_shorten.h"
 #include "store/task/run_once.h"
-#include "store/task/task_kept_stopped.h"
-#include "store/task/task_outdated.h"
+#include "store/task/task_hold.h"
+#include "store/task/task_standing.h"
 #include "store/task/task_summary.h"
 
 #include <sys/param.h>
@@ -75,7 +75,7 @@ void supervise_count(struct rollout_tally *tally, const struct task *task, int64
     tally->unprepared += is_unprepared(task);
     tally->recovering += *str_or_empty(task->last_failure) && !has_failed(task, now_ms);
     tally->progress_ms = MAX(tally->progress_ms, advances ? task->state_ms : task->created_ms);
-    if (task_is_held(task)) { /* the rollout's deadline waits too */
+    if (task_hold_applies(task)) { /* the rollout's deadline waits too */
         tally->newest_ms = tally->progress_ms = now_ms;
         tally->kept_stopped = true;
     } else if (relapses || has_failed(task, now_ms)) {
@@ -178,7 +178,7 @@ bool rollout_is_held_back(const struct slots *slots)
     for (size_t i = 0; i < slots->service->n; i++) {
         const struct task *task = slots->service->tasks[i];
         size_t place;
-        if (task->desired != DESIRED_END && !task_is_outdated(service, task) &&
+        if (task->desired != DESIRED_END && !task_standing_is_outdated(service, task) &&
             lookup_node(&planner->lookup, task->node_id, &place) &&
             planner->view->nodes[place].status == NODE_UP)
             supervise_count(&tally, task, planner->view->now_ms);
@@ -192,7 +192,8 @@ bool rollout_must_judge(const struct slots *slots, const struct task *task)
 {
     const struct service *service = slots_service(slots);
     return is_going(service) && !service->spec.lifecycle.patient &&
-           !task_is_outdated(service, task) && has_failed(task, slots->planner->view->now_ms);
+           !task_standing_is_outdated(service, task) &&
+           has_failed(task, slots->planner->view->now_ms);
 }
 
 static bool finish(struct slots *slots, const struct rollout_tally *tally)

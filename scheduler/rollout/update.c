@@ -9,8 +9,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "scheduler/rollout/stateful_order.h"
-#include "store/task/task_outdated.h"
 #include "store/task/task_serving.h"
+#include "store/task/task_standing.h"
 
 /* How far it is. */
 struct progress {
@@ -26,7 +26,7 @@ struct progress {
 
 static bool is_outdated(const struct slots *slots, const struct slot *slot)
 {
-    return task_is_outdated(slots_service(slots), slot->task);
+    return task_standing_is_outdated(slots_service(slots), slot->task);
 }
 
 static bool is_leaving(const struct slots *slots, const struct slot *slot)
@@ -98,7 +98,7 @@ static void survey_held(struct slots *slots, struct progress *progress, struct s
         const struct task *next = slot->successor ? slot->successor : slot->held;
         progress->tally.moving++;
         progress->stalled += slots->held_back && !leaving;
-        if (!task_is_outdated(slots_service(slots), next))
+        if (!task_standing_is_outdated(slots_service(slots), next))
             supervise_count(&progress->tally, next, now_ms);
         return;
     }
@@ -134,8 +134,8 @@ static int compare_urgency(const void *a, const void *b)
 {
     const struct slot *x = *(const struct slot *const *)a;
     const struct slot *y = *(const struct slot *const *)b;
-    bool x_serves = task_may_serve(x->task);
-    bool y_serves = task_may_serve(y->task);
+    bool x_serves = task_serving_is_possible(x->task);
+    bool y_serves = task_serving_is_possible(y->task);
     if (x_serves != y_serves)
         return x_serves - y_serves;
     return (x->id > y->id) - (x->id < y->id);
@@ -174,7 +174,8 @@ static bool may_roll(struct slots *slots, const struct progress *progress)
     const struct update_policy *policy = rollout_policy(slots_service(slots));
     /* Had more failed than the policy puts up with, supervise() had said no. */
     if (!tally->outdated || tally->moving > 0 ||
-        (tally->unsettled > tally->failed && !ordered_skips_queue(slots, progress->todo[0]->task)))
+        (tally->unsettled > tally->failed &&
+         !stateful_order_skips_queue(slots, progress->todo[0]->task)))
         return false;
     char waits_for[WAITS_FOR_BYTES];
     if (!depends_let_update(&planner->lookup, slots->service, waits_for)) {
@@ -224,7 +225,7 @@ static void replace(struct slots *slots, const struct progress *progress, bool g
         struct slot *slot = progress->todo[i];
         if (!may && !is_leaving(slots, slot))
             continue;
-        if (ordered_holds_stop(slots, slot) || waits_for_ports(slots, progress, slot))
+        if (stateful_order_holds_stop(slots, slot) || waits_for_ports(slots, progress, slot))
             break;
         if (is_leaving(slots, slot)) {
             /* Others may never become ready, and one that is not ready itself is not missed. */

@@ -10,7 +10,7 @@ enum {
 static int64_t unreserved(const struct volume *volume, const struct volume_copy *copy)
 {
     enum replication_phase phase = volume->replication.phase;
-    int64_t bytes = copy_planned_size(volume) - copy->reserved_bytes;
+    int64_t bytes = copy_size_planned(volume) - copy->reserved_bytes;
     bool ends = phase == REPLICATION_CLEANUP || phase == REPLICATION_REMOVING;
     return copy->id != 0 && !ends && bytes > 0 ? bytes : 0;
 }

@@ -6,7 +6,7 @@
 #define WHERRY_SCHEDULER_STORAGE_COPY_DISK_SPACE_H
 
 #include "scheduler/lookup.h"
-#include "store/replication/replication_size.h"
+#include "store/replication/copy_size.h"
 
 /*
  * Return the free bytes on the disk of node @node_id, less a safety margin and the space that the

@@ -81,7 +81,7 @@ static bool services_accept(const struct subject *s, const struct node *node)
 {
     for (size_t i = 0; i < s->view->services_n; i++)
         if (s->groups->of_service[i] == s->group &&
-            filter_machine(&s->view->services[i].spec, node) != REFUSED_MAX)
+            filter_machine(&s->view->services[i].spec, node) != NOT_REFUSED)
             return false;
     return true;
 }

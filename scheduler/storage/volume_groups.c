@@ -93,10 +93,10 @@ enum refusal volume_groups_refusal(const struct volume_groups *groups, size_t gr
     }
     struct lookup lookup;
     struct ledger ledger;
-    enum refusal refusal = REFUSED_MAX;
+    enum refusal refusal = NOT_REFUSED;
     lookup_init(&lookup, &view);
     ledger_init(&ledger, &lookup);
-    for (size_t i = 0; i < view.services_n && refusal == REFUSED_MAX; i++) {
+    for (size_t i = 0; i < view.services_n && refusal == NOT_REFUSED; i++) {
         struct demand demand;
         if (groups->of_service[i] != group)
             continue;
@@ -116,7 +116,7 @@ int64_t volume_groups_room_left(const struct volume_groups *groups, size_t group
         const struct volume *volume = &view->volumes[i];
         if (groups->of_volume[i] == group && volume_is_replicated(volume) &&
             volume->home_node_id != node_id && volume->replication.second_node_id != node_id)
-            left -= copy_planned_size(volume);
+            left -= copy_size_planned(volume);
     }
     return left;
 }

@@ -23,7 +23,7 @@ void volume_groups_init(struct volume_groups *groups, const struct lookup *looku
 void volume_groups_release(struct volume_groups *groups);
 
 /* Return why the services of @group could not run on the node at index @place in the view, even if
- * the group's replicated volumes were there. Returns REFUSED_MAX if they could run there. */
+ * the group's replicated volumes were there. Returns NOT_REFUSED if they could run there. */
 enum refusal volume_groups_refusal(const struct volume_groups *groups, size_t group, size_t place);
 
 /* Return the free bytes that node @node_id would have left if it held a copy of each replicated

@@ -12,9 +12,9 @@
 
 #include "base/base.h"
 #include "base/net/netip.h"
-#include "store/apply/network/forward_auth_sites.h"
+#include "store/apply/network/auth_users.h"
 #include "store/network/route.h"
-#include "store/resource_owner.h"
+#include "store/owner.h"
 
 enum {
     SIX_BITS = 61, /* of an address of IPv6 that are in its word */

@@ -5,9 +5,9 @@
 #include "store/apply/apply.h"
 #include "store/apply/network/address.h"
 #include "store/network/host_ports.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
+#include "store/owner.h"
 #include "store/replication/replication.h"
-#include "store/resource_owner.h"
 
 struct state_check {
     struct store *store;
@@ -306,26 +306,26 @@ static bool volume_has_its_own_device(struct state_check *c, const void *row)
 
 static bool operation_has_its_node(struct state_check *c, const void *row)
 {
-    const struct offsite_restore *r = row;
-    return !offsite_restore_is_active(r) || r->node_id == 0 || r->live_task != 0 ||
+    const struct data_operation *r = row;
+    return !data_operation_is_active(r) || r->node_id == 0 || r->live_task != 0 ||
            has_node_row(c, r->node_id);
 }
 
-static bool is_active_move(const struct offsite_restore *r)
+static bool is_active_move(const struct data_operation *r)
 {
-    return r->origin == ORIGIN_MOVE && offsite_restore_is_active(r);
+    return r->origin == ORIGIN_MOVE && data_operation_is_active(r);
 }
 
 static bool is_out_of_step(const void *row, const void *other)
 {
-    const struct offsite_restore *a = row, *b = other;
+    const struct data_operation *a = row, *b = other;
     return is_active_move(b) && a->group == b->group &&
            (a->node_id != b->node_id || a->phase != b->phase);
 }
 
 static bool group_moves_together(struct state_check *c, const void *row)
 {
-    return ((const struct offsite_restore *)row)->origin != ORIGIN_MOVE ||
+    return ((const struct data_operation *)row)->origin != ORIGIN_MOVE ||
            is_without_clash(c, TABLE_OFFSITE_RESTORE, row, is_out_of_step);
 }
 

@@ -4,16 +4,17 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "store/owner.h"
 #include "store/quota/quota_scope.h"
-#include "store/resource_owner.h"
 
 enum {
     USUAL_RECORD_BYTES = 1000,
 };
 
 /* clang-format off */
-#define INFO(t)                                                                                    \
-    .name = #t, .type = &t##_type, .id = offsetof(struct t, id),                                   \
+#define INFO(t) INFO_AS(t, #t)
+#define INFO_AS(t, table)                                                                          \
+    .name = (table), .type = &t##_type, .id = offsetof(struct t, id),                              \
     .created_index = offsetof(struct t, created_index),                                            \
     .modified_index = offsetof(struct t, modified_index)
 #define COLUMN(t, m) {#m, offsetof(struct t, m)}
@@ -40,7 +41,7 @@ static const struct table_info tables[TABLE_MAX] = {
     [TABLE_EGRESS_POLICY] = {INFO(egress_policy), .named = true},
     [TABLE_OFFSITE_TARGET] = {INFO(offsite_target), .named = true},
     [TABLE_OFFSITE_JOB] = {INFO(offsite_job), .named = true},
-    [TABLE_OFFSITE_RESTORE] = {INFO(offsite_restore), .named = true},
+    [TABLE_OFFSITE_RESTORE] = {INFO_AS(data_operation, "offsite_restore"), .named = true},
     [TABLE_GIT_SOURCE] = {INFO(git_source), .named = true},
     [TABLE_GIT_STACK] = {INFO(git_stack), .named = true},
     [TABLE_KEPT_NAME] = {INFO(kept_name), .named = true},
@@ -95,7 +96,7 @@ static char *row_name(enum table table, const void *row)
     case TABLE_OFFSITE_JOB:
         return str_copy(str_or_empty(((const struct offsite_job *)row)->name));
     case TABLE_OFFSITE_RESTORE:
-        return str_copy(str_or_empty(((const struct offsite_restore *)row)->name));
+        return str_copy(str_or_empty(((const struct data_operation *)row)->name));
     case TABLE_GIT_SOURCE:
         return str_copy(str_or_empty(((const struct git_source *)row)->name));
     case TABLE_GIT_STACK:
@@ -122,7 +123,7 @@ static char *row_name(enum table table, const void *row)
     }
     case TABLE_STACK_QUOTA: {
         const struct stack_quota *quota = row;
-        return quota_title(quota->kind, quota->name);
+        return quota_scope_title(quota->kind, quota->name);
     }
     case TABLE_KEPT_NAME: {
         const struct kept_name *kept = row;

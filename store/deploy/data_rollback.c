@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
+#include "store/offsite/offsite_gaps.h"
 #include "store/offsite/offsite_items.h"
-#include "store/offsite/storage_not_backed_up.h"
 
 const struct deploy_record *data_rollback_target(const struct deploy_history *history)
 {
@@ -141,8 +141,8 @@ void data_rollback_begin(const struct deploy_backup *backup, const char *stack,
     ret->operation = RESTORE_OP_CREATE;
     for (size_t i = 0; i < backup->volumes_n; i++) {
         const struct saved_volume *volume = &backup->volumes[i];
-        struct offsite_restore *row = &LIST_ADD(ret->restores);
-        *row = (struct offsite_restore){
+        struct data_operation *row = &LIST_ADD(ret->restores);
+        *row = (struct data_operation){
             .kind = OFFSITE_VOLUME,
             .phase = RESTORE_FETCHING,
             .destination = str_copy(volume->name),

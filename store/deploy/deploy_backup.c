@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/offsite/offsite_host_paths.h"
 #include "store/offsite/offsite_items.h"
+#include "store/offsite/offsite_path.h"
 #include "store/store.h"
 
 bool deploy_backup_concerns(const struct offsite_item *item, const char *stack)
@@ -39,7 +39,7 @@ void deploy_backup_choose(struct store *store, const char *stack, bool only_own,
         if (item->kind != OFFSITE_VOLUME || item->node_id == 0 || *item->lost_node ||
             !deploy_backup_concerns(item, stack) || str_equal(item->schedule, OFFSITE_OFF) ||
             (only_own && !str_equal(item->stack, stack)) ||
-            (target && !offsite_target_covers(target, item)))
+            (target && !offsite_path_is_covered(target, item)))
             continue;
         LIST_ADD(ret->volumes) = (struct saved_volume){
             .name = str_copy(item->item), .dump_service = str_copy(item->dump_service)};

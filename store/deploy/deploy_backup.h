@@ -57,7 +57,7 @@ char *deploy_backup_find_target(struct store *store, const struct deploy_backup 
 const struct saved_volume *deploy_backup_find(const struct deploy_backup *backup, const char *name);
 
 /* Add the short ID of each snapshot that the record of a deploy names to @ids
- * (store/offsite/expected_snapshots.h). */
+ * (store/offsite/offsite_ledger.h). */
 void deploy_backup_list_snapshots(struct store *store, struct bytes *ids);
 
 #endif

@@ -29,8 +29,8 @@ static int refuse_url(struct err *err)
 }
 
 /* Few characters are allowed, so that a URL is safe in git's config and on ssh's command line. */
-int git_url_parse(const char *url, enum git_transport *ret_transport, char **ret_host,
-                  struct err *err)
+int git_source_parse_url(const char *url, enum git_transport *ret_transport, char **ret_host,
+                         struct err *err)
 {
     url = str_or_empty(url);
     const char *scheme_end = strstr(url, "://");
@@ -82,12 +82,12 @@ int git_tag_compare(const char *a, const char *b)
     return strverscmp(a, b);
 }
 
-char *git_project(const char *name)
+char *git_source_project(const char *name)
 {
     return str_printf("git:%s", name);
 }
 
-char *git_previews_name(const char *name)
+char *git_source_previews_name(const char *name)
 {
     return str_printf("%s_previews", name);
 }
@@ -161,11 +161,11 @@ static int check_site(const struct git_settings *s, struct err *err)
     return *str_or_empty(s->domain) ? route_host_validate(s->domain, err) : 0;
 }
 
-int git_settings_check(const struct git_settings *s, struct err *err)
+int git_source_check_settings(const struct git_settings *s, struct err *err)
 {
     cleanup_buf struct buf encoded = BUF_INIT;
     enum git_transport transport;
-    if (git_url_parse(s->url, &transport, NULL, err) < 0 || check_refs(s, err) < 0 ||
+    if (git_source_parse_url(s->url, &transport, NULL, err) < 0 || check_refs(s, err) < 0 ||
         check_paths(s, err) < 0 || check_previews(s, err) < 0 || check_site(s, err) < 0)
         return ERR_INVALID;
     if (s->interval_ms != 0 && (s->interval_ms < INTERVAL_MIN_MS || s->interval_ms > DAY_MS))

@@ -246,7 +246,7 @@ struct change_git_end {
 
 /* Begin the removal of a preview that has expired. If the preview is already being removed, finish
  * the removal, or record @error if that is set. If @yields is set, the preview is only stopped, to
- * free quota (stop_previews_for_quota.h). */
+ * free quota (preview_yield.h). */
 struct change_git_preview {
     int64_t stack_id;
     int64_t expected_index;
@@ -269,12 +269,12 @@ enum git_transport {
 
 /* Parse @url into its transport and its "host[:port]", which the caller frees. @ret_host may be
  * NULL. Fails with ERR_INVALID and a message that shows the valid forms. Pure. */
-int git_url_parse(const char *url, enum git_transport *ret_transport, char **ret_host,
-                  struct err *err);
+int git_source_parse_url(const char *url, enum git_transport *ret_transport, char **ret_host,
+                         struct err *err);
 
 /* Validate @settings. Fails with ERR_INVALID and a message that names the first wrong setting.
  * Pure. */
-int git_settings_check(const struct git_settings *settings, struct err *err);
+int git_source_check_settings(const struct git_settings *settings, struct err *err);
 
 /* Return true if @name is safe to pass to git as a ref. With @glob, it may contain wildcards. Pure.
  */
@@ -288,11 +288,11 @@ const char *git_ref_short(const char *ref);
 int git_tag_compare(const char *a, const char *b);
 
 /* The identity (stack.project) of a stack that the source @name deploys, as a new string. Pure. */
-char *git_project(const char *name);
+char *git_source_project(const char *name);
 
 /* Return the name that stands for all previews of the source @name, as a new string. The encryption
  * key (an age key) that the previews share has this name. Pure. */
-char *git_previews_name(const char *name);
+char *git_source_previews_name(const char *name);
 
 /* True for the row of a preview. */
 static inline bool git_stack_is_preview(const struct git_stack *row)

@@ -4,7 +4,7 @@
  *
  * The first deploy that joins it creates it, and no stack owns it. Everything in it reaches
  * everything else, so tokens that are limited to some stacks may not join it
- * (cluster_network_rights.h).
+ * (cluster_network.h).
  */
 #ifndef WHERRY_STORE_NETWORK_CLUSTER_NETWORK_H
 #define WHERRY_STORE_NETWORK_CLUSTER_NETWORK_H

@@ -5,7 +5,7 @@
  * Many stacks have a service called "web", so a deploy is not refused for that. Instead, the name
  * means the service of the stack that had it first (node/network/dns/tenant_names.h). Where other
  * stacks can come in, the state records who that is, in a kept name of the kind OWNED_DNS_NAME
- * (store/resource_owner.h). Rows with lower IDs are older claims.
+ * (store/owner.h). Rows with lower IDs are older claims.
  *
  * Pure functions; any thread.
  */

@@ -59,7 +59,7 @@ bool node_fit_runtime(const char *runtime, const struct node *node)
 static const struct constraint *find_unmet(const struct spec *spec, const struct node *node)
 {
     for (size_t i = 0; i < spec->constraints_n; i++)
-        if (!constraint_matches(&spec->constraints[i], node))
+        if (!node_labels_match(&spec->constraints[i], node))
             return &spec->constraints[i];
     return NULL;
 }

@@ -13,7 +13,7 @@ static void insert(struct pair **list, size_t *n, const char *key, const char *v
     (*list)[at] = (struct pair){str_copy(key), str_copy(value)};
 }
 
-void node_keep_assigned(struct node *node, const struct node *from)
+void node_labels_keep_assigned(struct node *node, const struct node *from)
 {
     record_free_list(&pair_type, steal(&node->assigned), node->assigned_n);
     node->assigned_n = 0;
@@ -26,7 +26,7 @@ void node_keep_assigned(struct node *node, const struct node *from)
     }
 }
 
-void node_assign(struct node *node, const struct node *from)
+void node_labels_assign(struct node *node, const struct node *from)
 {
     size_t kept = 0;
     for (size_t i = 0; i < node->labels_n; i++) {
@@ -36,7 +36,7 @@ void node_assign(struct node *node, const struct node *from)
             node->labels[kept++] = node->labels[i];
     }
     node->labels_n = kept;
-    node_keep_assigned(node, from);
+    node_labels_keep_assigned(node, from);
 }
 
 static int check_key(const struct node *node, const char *key, struct err *err)
@@ -109,7 +109,7 @@ static int check_edit(const struct node *node, const struct label_edit *edit, st
     return rv;
 }
 
-int node_edit_labels(struct node *node, const struct label_edit *edit, struct err *err)
+int node_labels_edit(struct node *node, const struct label_edit *edit, struct err *err)
 {
     cleanup_of(node) struct node wanted = {0};
     int rv = check_edit(node, edit, err);
@@ -124,21 +124,21 @@ int node_edit_labels(struct node *node, const struct label_edit *edit, struct er
         insert(&wanted.assigned, &wanted.assigned_n, edit->add[i].key, edit->add[i].value);
     if (wanted.assigned_n > NODE_ASSIGNED_MAX && wanted.assigned_n > node->assigned_n)
         return too_many(err);
-    node_assign(node, &wanted);
+    node_labels_assign(node, &wanted);
     return 0;
 }
 
-const char *node_site(const struct node *node)
+const char *node_labels_site(const struct node *node)
 {
     return str_or_empty(pair_get(node->labels, node->labels_n, NODE_LABEL_SITE));
 }
 
-bool node_shares_site(const struct node *a, const struct node *b)
+bool node_labels_share_site(const struct node *a, const struct node *b)
 {
-    return *node_site(a) && strcmp(node_site(a), node_site(b)) == 0;
+    return *node_labels_site(a) && strcmp(node_labels_site(a), node_labels_site(b)) == 0;
 }
 
-bool constraint_matches(const struct constraint *constraint, const struct node *node)
+bool node_labels_match(const struct constraint *constraint, const struct node *node)
 {
     static const char labels[] = "node.labels.";
     const char *key = str_or_empty(constraint->key);

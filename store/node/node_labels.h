@@ -34,23 +34,23 @@ struct label_edit {
 
 /* Add the assigned labels of @from to @node. Before the call, @node must have only its daemon's
  * labels. */
-void node_keep_assigned(struct node *node, const struct node *from);
+void node_labels_keep_assigned(struct node *node, const struct node *from);
 
 /* Replace the assigned labels of @node with the assigned labels of @from. */
-void node_assign(struct node *node, const struct node *from);
+void node_labels_assign(struct node *node, const struct node *from);
 
 /* Change the assigned labels of @node. Removing a key that the node does not have is not an error.
  * Fails with ERR_INVALID if a label is invalid or reserved, or if there are too many. Fails with
  * ERR_CONFLICT if the daemon's options set one of the keys. On failure @node is unchanged. */
-int node_edit_labels(struct node *node, const struct label_edit *edit, struct err *err);
+int node_labels_edit(struct node *node, const struct label_edit *edit, struct err *err);
 
 /* Return the value of the label "site" of @node, or "" if it has none. The result is borrowed. */
-const char *node_site(const struct node *node);
+const char *node_labels_site(const struct node *node);
 
 /* Return true if both nodes have the same, non-empty label "site". */
-bool node_shares_site(const struct node *a, const struct node *b);
+bool node_labels_share_site(const struct node *a, const struct node *b);
 
 /* Return true if @node meets the placement constraint @constraint. */
-bool constraint_matches(const struct constraint *constraint, const struct node *node);
+bool node_labels_match(const struct constraint *constraint, const struct node *node);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "store/offsite/offsite_host_paths.h"
+#include "store/offsite/offsite_path.h"
 #include "store/store.h"
 
 #define RESCUE_DIRECTORY "/rescue"
@@ -40,7 +40,7 @@ char *offsite_path(enum offsite_kind kind, const char *item)
 {
     switch (kind) {
     case OFFSITE_VOLUME:
-        return offsite_is_host_path(item) ? escaped_path("/paths/", item)
+        return offsite_path_is_item(item) ? escaped_path("/paths/", item)
                                           : str_printf("/volumes/%s", item);
     case OFFSITE_FILE:
         return escaped_path("/files/", item);

@@ -17,7 +17,7 @@
 #define WHERRY_STORE_OFFSITE_OFFSITE_H
 
 #include "store/model.h"
-#include "store/offsite/expected_snapshots.h"
+#include "store/offsite/offsite_ledger.h"
 #include "store/storage/surviving_data_report.h"
 
 struct store;
@@ -142,7 +142,7 @@ struct offsite_resealed {
 enum offsite_kind {
     OFFSITE_STATE,  /* the cluster's state */
     OFFSITE_VOLUME, /* a named volume, a project directory, or a volume of one replica */
-    OFFSITE_FILE,   /* a project file that a program has changed (changed_project_file.h) */
+    OFFSITE_FILE,   /* a project file that a program has changed (written_file.h) */
     /* An image that no registry has, or a set of project files (base/fs/fileset.h). The item's name
      * is the digest. */
     OFFSITE_IMAGE,
@@ -331,7 +331,7 @@ char *offsite_damage_names(const struct offsite_damage *damage, size_t shown);
  *
  * If the loading of a database dump is interrupted, the restore begins again with EXCHANGING. A
  * restore that changes nodes, or whose files are lost, begins again with FETCHING.
- * offsite_restores.h says which node carries out a restore, and which tasks wait.
+ * data_operation.h says which node carries out a restore, and which tasks wait.
  */
 enum offsite_restore_phase {
     RESTORE_HELD,     /* waiting until the machines of a restored cluster have joined */
@@ -343,7 +343,7 @@ enum offsite_restore_phase {
     RESTORE_FAILED, /* given up or canceled; the destination is as it was */
 } WORDS(offsite_restore_phase);
 
-/* Where the files come from. Each comment says what offsite_restore.source holds for that origin.
+/* Where the files come from. Each comment says what data_operation.source holds for that origin.
  */
 enum data_origin {
     ORIGIN_BACKUP,   /* the item that was backed up */
@@ -365,7 +365,7 @@ struct restore_rollback {
     bool is_applied;        /* all files were fetched, and the services have gone back */
 } RECORD(restore_rollback);
 
-struct offsite_restore {
+struct data_operation {
     int64_t id;
     char *name; /* "KIND/DESTINATION" */
     enum offsite_kind kind;
@@ -410,7 +410,7 @@ struct offsite_restore {
      * having seen the backup (store/apply/refound/surviving_data.h). */
     bool diverged FIELD(.since = 12);
     struct restore_rollback rollback FIELD(.since = 12);
-} RECORD(offsite_restore);
+} RECORD(data_operation);
 
 enum offsite_restore_operation {
     RESTORE_OP_CREATE,  /* create all of @restores, or none */
@@ -428,7 +428,7 @@ struct change_offsite_restore {
     /* The node that sends a REPORT or CLAIM. For CREATE, this is the new home of a volume whose
      * home is lost, or 0 to keep the volume's home. */
     int64_t node_id;
-    struct offsite_restore *restores;
+    struct data_operation *restores;
     size_t restores_n;
 } RECORD(change_offsite_restore);
 

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/fs/fileset.h"
-#include "store/pushed_image.h"
+#include "store/pushed.h"
 #include "store/spec/pre_start.h"
 #include "store/store.h"
 
@@ -188,7 +188,7 @@ void offsite_images_list(struct store *store, const char *stack, struct offsite_
                          size_t *ret_n)
 {
     struct uses u = {.store = store, .stack = stack};
-    store_pushed(store, "", &u.pushed, &u.pushed_n);
+    pushed_list(store, "", &u.pushed, &u.pushed_n);
     store_each(store, TABLE_SERVICE, on_service, &u);
     store_each(store, TABLE_DEPLOY_RECORD, on_record, &u);
     if (!stack)

@@ -3,12 +3,12 @@
 
 #include "base/base.h"
 #include "base/time/cron.h"
-#include "store/offsite/detect_database.h"
-#include "store/offsite/offsite_host_paths.h"
+#include "store/offsite/offsite_database.h"
 #include "store/offsite/offsite_images.h"
+#include "store/offsite/offsite_path.h"
 #include "store/storage/cluster_data.h"
 #include "store/storage/file_volume.h"
-#include "store/storage/per_replica_volumes.h"
+#include "store/storage/per_replica.h"
 #include "store/storage/storage.h"
 #include "store/store.h"
 
@@ -42,7 +42,7 @@ static bool is_writable_volume(const struct mount_spec *mount)
 
 static void consider(const struct spec *spec, const char *target, const char **best)
 {
-    if (!*best || offsite_data_rank(spec, target) > offsite_data_rank(spec, *best))
+    if (!*best || offsite_database_rank(spec, target) > offsite_database_rank(spec, *best))
         *best = target;
 }
 

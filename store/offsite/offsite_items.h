@@ -9,7 +9,7 @@
  * An item is one thing that is backed up, and a target is a repository that it is backed up to
  * (offsite.h). A slot volume is a volume of a single replica. Its name ends in a generation number,
  * which changes when the volume moves or is replaced by an empty one
- * (store/storage/replica_volume_location.h).
+ * (store/storage/slot_data.h).
  */
 #ifndef WHERRY_STORE_OFFSITE_OFFSITE_ITEMS_H
 #define WHERRY_STORE_OFFSITE_OFFSITE_ITEMS_H
@@ -34,7 +34,7 @@ struct offsite_item {
      * the user has not dismissed the loss. */
     char *lost_node;
     /* @node_id has the same name as the node that had the data, but may be another machine
-     * (locate_task_data.h). */
+     * (datasets.h). */
     bool is_on_namesake;
     char **writers; /* the services that can write to the item, such as "shop.db" */
     size_t writers_n;
@@ -49,7 +49,7 @@ struct offsite_item {
 #define OFFSITE_WAL_FILE "WAL-mode SQLite"
 
 /* List the cluster's state and all volumes, changed project files and images, including items whose
- * backups are off. Host paths are listed as offsite_host_paths.h says. Volumes on a file server,
+ * backups are off. Host paths are listed as offsite_path.h says. Volumes on a file server,
  * in memory or known only to their node are not listed. No string is NULL. Free the list with
  * record_free_list(). */
 void offsite_items_list(struct store *store, struct offsite_item **ret, size_t *ret_n);

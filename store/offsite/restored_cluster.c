@@ -3,26 +3,26 @@
 
 #include "base/base.h"
 #include "base/buf.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
 #include "store/store.h"
 
 enum {
     NAMES_SHOWN = 20,
 };
 
-int restored_cluster_find(struct store *store, struct offsite_restore *ret)
+int restored_cluster_find(struct store *store, struct data_operation *ret)
 {
-    cleanup_free char *name = offsite_restore_name(OFFSITE_STATE, "");
+    cleanup_free char *name = data_operation_name(OFFSITE_STATE, "");
     return store_find(store, TABLE_OFFSITE_RESTORE, name, ret);
 }
 
 bool restored_cluster_holds_tasks(struct store *store)
 {
-    cleanup_of(offsite_restore) struct offsite_restore state = {0};
+    cleanup_of(data_operation) struct data_operation state = {0};
     return restored_cluster_find(store, &state) == 0 && state.phase == RESTORE_HELD;
 }
 
-bool restored_cluster_awaits(const struct offsite_restore *state, const struct node *node)
+bool restored_cluster_awaits(const struct data_operation *state, const struct node *node)
 {
     for (size_t i = 0; i < state->survey.reports_n; i++)
         if (state->survey.reports[i].node_id == node->id && state->survey.reports[i].is_last)
@@ -30,7 +30,7 @@ bool restored_cluster_awaits(const struct offsite_restore *state, const struct n
     return state->survey.begun && !node->witness;
 }
 
-char *restored_cluster_awaited(struct store *store, const struct offsite_restore *state)
+char *restored_cluster_awaited(struct store *store, const struct data_operation *state)
 {
     struct buf names = BUF_INIT;
     struct node *nodes;
@@ -58,8 +58,8 @@ void names_note_print(const struct names_note *note, struct buf *out)
 
 static void find_image(void *found, const void *row)
 {
-    const struct offsite_restore *r = row;
-    *(bool *)found |= r->kind == OFFSITE_IMAGE && offsite_restore_is_active(r);
+    const struct data_operation *r = row;
+    *(bool *)found |= r->kind == OFFSITE_IMAGE && data_operation_is_active(r);
 }
 
 bool restored_cluster_lacks_images(struct store *store)

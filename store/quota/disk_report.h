@@ -3,7 +3,7 @@
  * disk_report - how much of one node's disk the stacks with a disk quota use.
  *
  * A node updates its row only when a figure has changed noticeably, so an idle cluster writes
- * nothing. The row stays while the node is down, as the data does. disk_quota_remaining.h adds the
+ * nothing. The row stays while the node is down, as the data does. disk_balance.h adds the
  * rows up.
  */
 #ifndef WHERRY_STORE_QUOTA_DISK_REPORT_H

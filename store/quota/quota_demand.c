@@ -2,11 +2,11 @@
 #include "store/quota/quota_demand.h"
 
 #include "base/base.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 #include "store/node/node_fit.h"
 #include "store/node/node_labels.h"
-#include "store/quota/cluster_resource_limits.h"
 #include "store/quota/quota_scope.h"
+#include "store/quota/quota_shares.h"
 #include "store/spec/sidecars.h"
 #include "store/store.h"
 
@@ -105,7 +105,7 @@ static void walk_stack(void *arg, const char *name)
 void quota_each_service(struct store *store, const struct stack_quota *quota,
                         void (*cb)(void *arg, const struct service *service), void *arg)
 {
-    quota_each_stack(store, quota, walk_stack, &(struct service_walk){store, cb, arg});
+    quota_scope_each_stack(store, quota, walk_stack, &(struct service_walk){store, cb, arg});
 }
 
 /* A huge limit must not wrap around into one that fits. */
@@ -153,9 +153,10 @@ struct quota_amounts quota_demand_for(struct store *store, const struct stack_qu
                                       const char *stack)
 {
     struct demand_walk walk = {.demand.store = store,
-                               .with_previews = !stack || !quota_overlooks_previews(store, stack),
-                               .with_shares = quota_has_shares(&quota->limits)};
-    quota_each_stack(store, quota, add_stack, &walk);
+                               .with_previews =
+                                   !stack || !quota_scope_overlooks_previews(store, stack),
+                               .with_shares = quota_shares_apply(&quota->limits)};
+    quota_scope_each_stack(store, quota, add_stack, &walk);
     return walk.demand.sum;
 }
 
@@ -200,7 +201,7 @@ int64_t quota_tasks_left(struct store *store, const struct service *service, cha
     struct quota_amounts each = {0};
     const struct stack_quota *tightest = NULL;
     int64_t left = INT64_MAX;
-    quota_cover_get(store, service->stack, &cover);
+    quota_scope_cover_get(store, service->stack, &cover);
     if (cover.quotas_n > 0)
         each = demand_of_replica(store, service);
     for (size_t i = 0; i < cover.quotas_n; i++) {
@@ -214,7 +215,7 @@ int64_t quota_tasks_left(struct store *store, const struct service *service, cha
             tightest = &cover.quotas[i];
     }
     if (ret_title)
-        *ret_title = tightest ? quota_title(tightest->kind, tightest->name) : NULL;
+        *ret_title = tightest ? quota_scope_title(tightest->kind, tightest->name) : NULL;
     return left;
 }
 

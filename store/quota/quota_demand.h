@@ -36,18 +36,18 @@ void quota_each_service(struct store *store, const struct stack_quota *quota,
                         void (*cb)(void *arg, const struct service *service), void *arg);
 
 /* Return the total demand of the services that @quota covers. If @quota limits any cluster-wide
- * resource, such as ports (cluster_resource_limits.h), the result includes all of those resources.
+ * resource, such as ports (quota_shares.h), the result includes all of those resources.
  */
 struct quota_amounts quota_demand(struct store *store, const struct stack_quota *quota);
 
 /* Like quota_demand(), but return only the demand that counts when @stack asks for more. Git
- * previews are left out if quota_overlooks_previews() is true for @stack. */
+ * previews are left out if quota_scope_overlooks_previews() is true for @stack. */
 struct quota_amounts quota_demand_for(struct store *store, const struct stack_quota *quota,
                                       const char *stack);
 
 /* Return how many more tasks of @service fit into its quotas, each with its sidecars. Returns
  * INT64_MAX if no quota limits them. A negative result is the number of tasks over the quota. If
- * @ret_title is not NULL, it gets the quota_title() of the tightest quota, or NULL. */
+ * @ret_title is not NULL, it gets the quota_scope_title() of the tightest quota, or NULL. */
 int64_t quota_tasks_left(struct store *store, const struct service *service, char **ret_title);
 
 /* Append the amounts of @demand that exceed @limits to @out, as in "memory 3 GiB (quota 2 GiB),

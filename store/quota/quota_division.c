@@ -21,14 +21,14 @@ static int64_t max_of(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
-int64_t quota_memory_kept(int64_t used_bytes)
+int64_t quota_division_memory_kept(int64_t used_bytes)
 {
     return used_bytes > 0 ? used_bytes + max_of(used_bytes / 16, HEADROOM_MIN) : 0;
 }
 
-int64_t quota_memory_kept_within(int64_t used_bytes, int64_t most_bytes)
+int64_t quota_division_memory_kept_within(int64_t used_bytes, int64_t most_bytes)
 {
-    const int64_t kept = quota_memory_kept(used_bytes);
+    const int64_t kept = quota_division_memory_kept(used_bytes);
     return used_bytes <= most_bytes && most_bytes < kept ? most_bytes : kept;
 }
 
@@ -60,7 +60,7 @@ static bool divide(int64_t total, struct quota_sharer *sharers, size_t n, enum b
     return true;
 }
 
-void quota_divide(int64_t total, struct quota_sharer *sharers, size_t n)
+void quota_division_run(int64_t total, struct quota_sharer *sharers, size_t n)
 {
     check(total >= 0);
     if (n > 0 && !divide(total, sharers, n, BY_DECLARED) && !divide(total, sharers, n, BY_USED))
@@ -120,7 +120,7 @@ static void enter_service(void *arg, const struct service *service)
     struct census *c = arg;
     struct task *tasks;
     size_t n;
-    c->weight = quota_overlooks_previews(c->store, service->stack) ? PRODUCTION_WEIGHT : 1;
+    c->weight = quota_scope_overlooks_previews(c->store, service->stack) ? PRODUCTION_WEIGHT : 1;
     store_list(c->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
     for (size_t i = 0; i < n; i++) {
         const struct task *task = &tasks[i];
@@ -144,10 +144,10 @@ static bool enter_use(struct census *c, const struct stack_quota *quota, bool wi
 {
     int64_t sum = 0;
     for (size_t i = 0; i < c->n; i++) {
-        const struct quota_grant *grant = quota_grant_of(quota, c->nodes[i].id);
+        const struct quota_grant *grant = quota_scope_grant_of(quota, c->nodes[i].id);
         const int64_t used = grant && c->memory[i].tasks > 0 ? grant->used_bytes : 0;
         c->memory[i].used =
-            with_headroom ? quota_memory_kept_within(used, c->memory_most[i]) : used;
+            with_headroom ? quota_division_memory_kept_within(used, c->memory_most[i]) : used;
         sum = add_capped(sum, max_of(c->memory[i].declared, c->memory[i].used));
     }
     return sum <= quota->limits.memory_bytes;
@@ -173,12 +173,12 @@ static void settle_memory(struct census *c, const struct stack_quota *quota)
 
 static int64_t part_at(int64_t total, struct quota_sharer *sharers, size_t n, size_t at)
 {
-    quota_divide(total, sharers, n);
+    quota_division_run(total, sharers, n);
     return at < n ? sharers[at].part : 0;
 }
 
-struct quota_node_part quota_node_part(struct store *store, const struct stack_quota *quota,
-                                       int64_t node_id)
+struct quota_node_part quota_division_node_part(struct store *store,
+                                                const struct stack_quota *quota, int64_t node_id)
 {
     const struct quota_amounts *limits = &quota->limits;
     struct quota_node_part part = {.memory_left = limits->memory_bytes};
@@ -199,7 +199,7 @@ struct quota_node_part quota_node_part(struct store *store, const struct stack_q
     quota_each_service(store, quota, enter_service, &c);
     int64_t declared = 0;
     for (size_t i = 0; i < c.n; i++) {
-        const struct quota_grant *grant = quota_grant_of(quota, c.nodes[i].id);
+        const struct quota_grant *grant = quota_scope_grant_of(quota, c.nodes[i].id);
         part.nodes += c.memory[i].tasks > 0;
         declared = add_capped(declared, firm_at(&c, i));
         if (grant && i != own && c.nodes[i].status == NODE_UP)

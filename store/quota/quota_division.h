@@ -28,21 +28,21 @@ struct quota_sharer {
      * other tasks. */
     int64_t tasks;
     int64_t unlimited; /* the part of @tasks that has no limit */
-    int64_t part;      /* what the party gets; set by quota_divide() */
+    int64_t part;      /* what the party gets; set by quota_division_run() */
 };
 
 /* Divide @total among the @n @sharers, and set the @part of each. The parts add up to at most
  * @total. If the declared amounts do not fit, they are ignored. If the used amounts do not fit
  * either, they are ignored too. Pure. */
-void quota_divide(int64_t total, struct quota_sharer *sharers, size_t n);
+void quota_division_run(int64_t total, struct quota_sharer *sharers, size_t n);
 
 /* Return the lowest memory limit, in bytes, for tasks that use @used_bytes. It leaves headroom,
  * because a limit equal to their use would kill them at the next page that they allocate. Pure. */
-int64_t quota_memory_kept(int64_t used_bytes);
+int64_t quota_division_memory_kept(int64_t used_bytes);
 
-/* Like quota_memory_kept(), for tasks whose own limits add up to @most_bytes. The result is capped
- * at @most_bytes, unless the tasks already use more. */
-int64_t quota_memory_kept_within(int64_t used_bytes, int64_t most_bytes);
+/* Like quota_division_memory_kept(), for tasks whose own limits add up to @most_bytes. The result
+ * is capped at @most_bytes, unless the tasks already use more. */
+int64_t quota_division_memory_kept_within(int64_t used_bytes, int64_t most_bytes);
 
 /* One node's part of a quota, and the figures that it needs to claim its memory. */
 struct quota_node_part {
@@ -58,7 +58,7 @@ struct quota_node_part {
 };
 
 /* Return the part of @quota that the node @node_id gets. Only reads the store. */
-struct quota_node_part quota_node_part(struct store *store, const struct stack_quota *quota,
-                                       int64_t node_id);
+struct quota_node_part quota_division_node_part(struct store *store,
+                                                const struct stack_quota *quota, int64_t node_id);
 
 #endif

@@ -2,16 +2,16 @@
 #include "store/quota/quota_scope.h"
 
 #include "base/base.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 #include "store/level.h"
 #include "store/store.h"
 
-char *quota_title(enum quota_kind kind, const char *name)
+char *quota_scope_title(enum quota_kind kind, const char *name)
 {
     return str_printf("%s %s", quota_kind_names[kind], str_or_empty(name));
 }
 
-const struct quota_grant *quota_grant_of(const struct stack_quota *quota, int64_t node_id)
+const struct quota_grant *quota_scope_grant_of(const struct stack_quota *quota, int64_t node_id)
 {
     for (size_t i = 0; i < quota->grants_n; i++)
         if (quota->grants[i].node_id == node_id)
@@ -19,7 +19,7 @@ const struct quota_grant *quota_grant_of(const struct stack_quota *quota, int64_
     return NULL;
 }
 
-bool quota_lists(const struct stack_quota *quota, const char *stack)
+bool quota_scope_lists(const struct stack_quota *quota, const char *stack)
 {
     for (size_t i = 0; i < quota->stacks_n; i++)
         if (str_equal(quota->stacks[i], stack))
@@ -27,12 +27,12 @@ bool quota_lists(const struct stack_quota *quota, const char *stack)
     return false;
 }
 
-char *quota_stack_of(struct store *store, const char *stack)
+char *quota_scope_stack_of(struct store *store, const char *stack)
 {
     return git_preview_source(store, stack) ?: str_copy(str_or_empty(stack));
 }
 
-bool quota_overlooks_previews(struct store *store, const char *stack)
+bool quota_scope_overlooks_previews(struct store *store, const char *stack)
 {
     cleanup_free char *source = git_preview_source(store, stack);
     return !source && store_level(store) >= QUOTA_SHARES_LEVEL;
@@ -42,28 +42,28 @@ static void add_if_of_token(void *arg, const void *row)
 {
     struct quota_cover *cover = arg;
     const struct stack_quota *quota = row;
-    if (quota->kind == QUOTA_TOKEN && quota_lists(quota, cover->stack))
+    if (quota->kind == QUOTA_TOKEN && quota_scope_lists(quota, cover->stack))
         record_copy(&stack_quota_type, quota, &LIST_ADD(cover->quotas));
 }
 
-void quota_cover_get(struct store *store, const char *stack, struct quota_cover *ret_cover)
+void quota_scope_cover_get(struct store *store, const char *stack, struct quota_cover *ret_cover)
 {
     struct stack_quota own;
-    *ret_cover = (struct quota_cover){.stack = quota_stack_of(store, stack)};
+    *ret_cover = (struct quota_cover){.stack = quota_scope_stack_of(store, stack)};
     if (store_count(store, TABLE_STACK_QUOTA) == 0)
         return;
-    cleanup_free char *title = quota_title(QUOTA_STACK, ret_cover->stack);
+    cleanup_free char *title = quota_scope_title(QUOTA_STACK, ret_cover->stack);
     if (store_find(store, TABLE_STACK_QUOTA, title, &own) == 0)
         LIST_ADD(ret_cover->quotas) = own;
     store_each(store, TABLE_STACK_QUOTA, add_if_of_token, ret_cover);
     check(ret_cover->quotas_n <= QUOTA_COVER_MAX);
 }
 
-void quota_each_stack(struct store *store, const struct stack_quota *quota,
-                      void (*cb)(void *arg, const char *stack), void *arg)
+void quota_scope_each_stack(struct store *store, const struct stack_quota *quota,
+                            void (*cb)(void *arg, const char *stack), void *arg)
 {
     for (size_t i = 0; i < quota->stacks_n; i++) {
-        cleanup_free char *counts_as = quota_stack_of(store, quota->stacks[i]);
+        cleanup_free char *counts_as = quota_scope_stack_of(store, quota->stacks[i]);
         struct git_stack *rows;
         size_t n;
         if (!str_equal(counts_as, quota->stacks[i]))

@@ -19,37 +19,37 @@ enum {
 
 /* The quotas that cover one stack. Free it with record_release() or cleanup_of(quota_cover). */
 struct quota_cover {
-    char *stack;                /* the result of quota_stack_of() */
+    char *stack;                /* the result of quota_scope_stack_of() */
     struct stack_quota *quotas; /* the stack's own quota comes first */
     size_t quotas_n;
 } RECORD(quota_cover);
 
 /* Fill @ret_cover with the quotas that cover @stack. The stack need not exist. */
-void quota_cover_get(struct store *store, const char *stack, struct quota_cover *ret_cover);
+void quota_scope_cover_get(struct store *store, const char *stack, struct quota_cover *ret_cover);
 
 /* Return the name of the stack that @stack counts as, as a new string. For a preview, that is the
  * stack that it is a preview of. Otherwise it is @stack itself. */
-char *quota_stack_of(struct store *store, const char *stack);
+char *quota_scope_stack_of(struct store *store, const char *stack);
 
 /* Return true if the usage of previews is ignored when @stack asks for more, because previews are
- * stopped to make room for it (stop_previews_for_quota.h). */
-bool quota_overlooks_previews(struct store *store, const char *stack);
+ * stopped to make room for it (preview_yield.h). */
+bool quota_scope_overlooks_previews(struct store *store, const char *stack);
 
 /* Return true if @stack is in the list of stacks of @quota. @stack must be a result of
- * quota_stack_of(). Pure. */
-bool quota_lists(const struct stack_quota *quota, const char *stack);
+ * quota_scope_stack_of(). Pure. */
+bool quota_scope_lists(const struct stack_quota *quota, const char *stack);
 
 /* Call @cb with the name of each stack that @quota covers, including previews. The stacks need not
  * exist. */
-void quota_each_stack(struct store *store, const struct stack_quota *quota,
-                      void (*cb)(void *arg, const char *stack), void *arg);
+void quota_scope_each_stack(struct store *store, const struct stack_quota *quota,
+                            void (*cb)(void *arg, const char *stack), void *arg);
 
 /* Return a quota's name for messages, such as "stack shop" or "token ci", as a new string. It is
  * also the name of the quota's row. Pure. */
-char *quota_title(enum quota_kind kind, const char *name);
+char *quota_scope_title(enum quota_kind kind, const char *name);
 
 /* Return the part of @quota that is granted to the node @node_id, or NULL. The result is borrowed.
  * Pure. */
-const struct quota_grant *quota_grant_of(const struct stack_quota *quota, int64_t node_id);
+const struct quota_grant *quota_scope_grant_of(const struct stack_quota *quota, int64_t node_id);
 
 #endif

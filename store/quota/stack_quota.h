@@ -14,8 +14,8 @@
 
 enum {
     QUOTA_LEVEL = 10, /* the cluster feature level that quotas require */
-    /* The feature level from which cluster-wide resources are limited (cluster_resource_limits.h),
-     * and git previews are stopped to make room (stop_previews_for_quota.h). */
+    /* The feature level from which cluster-wide resources are limited (quota_shares.h),
+     * and git previews are stopped to make room (preview_yield.h). */
     QUOTA_SHARES_LEVEL = 11,
     QUOTAS_MAX = 2000,
     QUOTA_UNLIMITED = -1, /* in a change: remove this limit */
@@ -34,7 +34,7 @@ struct quota_amounts {
     int64_t disk_bytes;
     int64_t tasks;
     int64_t processes;
-    /* Shares of the resources that are limited for the whole cluster (cluster_resource_limits.h).
+    /* Shares of the resources that are limited for the whole cluster (quota_shares.h).
      */
     int64_t networks FIELD(.since = 11);
     int64_t volumes FIELD(.since = 11);

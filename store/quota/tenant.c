@@ -2,7 +2,7 @@
 #include "store/quota/tenant.h"
 
 #include "base/base.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 
 static bool deploys(const struct token *token, const char *stack)
 {

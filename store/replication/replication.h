@@ -30,7 +30,7 @@
  *     first waits for the leader to promote the second copy, if that copy is still current. The
  *     writes since the last stamp are at risk only if that is not possible.
  *
- * node/storage/copies/choose_next_copy_step.h implements the nodes' side, and
+ * node/storage/copies/copy_step.h implements the nodes' side, and
  * tests/sim/volumes_test.c checks each rule. Pure functions; any thread.
  *
  * Words such as ALONE and PROMOTE are the operations of enum copy_operation (replication_state.h).

@@ -17,7 +17,7 @@ static const char *state_of_active(const struct replication *r)
                                                                    : COPIES_BEHIND;
 }
 
-const char *replication_state_text(const struct replication *r)
+const char *replication_text_state(const struct replication *r)
 {
     switch (r->phase) {
     case REPLICATION_OFF:
@@ -39,7 +39,7 @@ const char *replication_state_text(const struct replication *r)
     return "";
 }
 
-void replication_put_time(int64_t ms, struct buf *out)
+void replication_text_put_time(int64_t ms, struct buf *out)
 {
     time_t seconds = ms / 1000;
     struct tm tm;
@@ -48,7 +48,7 @@ void replication_put_time(int64_t ms, struct buf *out)
         buf_puts(out, text);
 }
 
-void replication_put_lag(const struct replication *r, struct buf *out)
+void replication_text_put_lag(const struct replication *r, struct buf *out)
 {
     const bool is_whole = r->behind_ms > 0 && (!r->second.incomplete || r->resync_percent > 0);
     if (r->second.rolled_back) {
@@ -57,7 +57,7 @@ void replication_put_lag(const struct replication *r, struct buf *out)
     }
     buf_puts(out, is_whole ? "behind since " : "not complete yet");
     if (is_whole)
-        replication_put_time(r->behind_ms, out);
+        replication_text_put_time(r->behind_ms, out);
     if (r->resync_percent > 0)
         buf_printf(out, ", and %s (%" PRId64 "%%)",
                    replication_is_comparing(r) ? "being compared with the primary" : "catching up",

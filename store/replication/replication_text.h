@@ -25,13 +25,13 @@ struct buf;
 #define COPIES_UNDECIDED   "undecided"
 
 /* Return the COPIES_* text for the state of @r, or "" for an ordinary volume. */
-const char *replication_state_text(const struct replication *r);
+const char *replication_text_state(const struct replication *r);
 
 /* Append @ms as "2026-01-31 14:02:00 UTC". */
-void replication_put_time(int64_t ms, struct buf *out);
+void replication_text_put_time(int64_t ms, struct buf *out);
 
 /* Append to @out how far the second copy lags, for a copy that is not current. Examples are "behind
  * since 2026-01-31 14:02:00 UTC, and catching up (61%)" and "not complete yet". */
-void replication_put_lag(const struct replication *r, struct buf *out);
+void replication_text_put_lag(const struct replication *r, struct buf *out);
 
 #endif

@@ -13,9 +13,9 @@
  * the secret's name without a version. Free @ret with record_release(). Returns ERR_NOTFOUND if
  * there is no such version.
  */
-int store_generated_secret(struct store *store, const char *base, struct content *ret);
+int secret_lookup_generated(struct store *store, const char *base, struct content *ret);
 
 /* Read all versions of all age keys (age_key.h), oldest first. Free with record_free_list(). */
-void store_age_keys(struct store *store, struct content **ret, size_t *ret_n);
+void secret_lookup_age_keys(struct store *store, struct content **ret, size_t *ret_n);
 
 #endif

@@ -47,7 +47,7 @@ struct pod_service {
     size_t ports_n;
 } RECORD(pod_service);
 
-/* What a kubelet adds to the containers of a pod (node/task/agent/kubelet_additions.h). */
+/* What a kubelet adds to the containers of a pod (node/task/agent/kubelet.h). */
 struct kubernetes_pod {
     char *namespace; /* "": the service is not part of a pod, and the other fields are empty */
     bool no_namespace_file;

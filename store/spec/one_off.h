@@ -14,7 +14,7 @@
 #define ONE_OFF_LABEL "wherry.one-off" /* its value is the service that the job is modelled on */
 
 /* Return true if @spec is that of such a job. */
-static inline bool spec_is_one_off(const struct spec *spec)
+static inline bool one_off_applies(const struct spec *spec)
 {
     return spec->mode == MODE_REPLICATED_JOB &&
            pair_get(spec->labels, spec->labels_n, ONE_OFF_LABEL);

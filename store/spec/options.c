@@ -142,21 +142,21 @@ int options_validate(const struct spec *spec, struct err *err)
 
 const char *options_refused_in_vm(const struct spec *spec)
 {
-    if (!options_have_vm(&spec->options))
+    if (!vm_options_are_set(&spec->options))
         return NULL;
     for (size_t i = 0; i < spec->mounts_n; i++)
-        if (vm_refuses_propagation(spec->mounts[i].propagation))
+        if (vm_options_refuse_propagation(spec->mounts[i].propagation))
             return "volumes";
     for (size_t i = 0; i < spec->pre_start_n; i++) {
         cleanup_of(spec) struct spec step = {0};
         pre_start_spec(spec, (int64_t)i + 1, &step);
-        if (vm_refused_option(&step.options))
-            return vm_refused_option(&step.options);
+        if (vm_options_refused(&step.options))
+            return vm_options_refused(&step.options);
     }
     return *str_or_empty(spec->network_of) ? "network_mode"
            : *str_or_empty(spec->pid_of)   ? "pid"
            : *str_or_empty(spec->ipc_of)   ? "ipc"
-                                           : vm_refused_option(&spec->options);
+                                           : vm_options_refused(&spec->options);
 }
 
 static bool is_volume_key(const char *key)

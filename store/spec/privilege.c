@@ -137,7 +137,7 @@ int privilege_check_mount(const struct mount_spec *mount, const char *service, s
 /* Any profile of a node may allow more than the default does. */
 static bool drop_profile(char **profile)
 {
-    if (!*str_or_empty(*profile) || apparmor_is_default(*profile))
+    if (!*str_or_empty(*profile) || apparmor_name_is_default(*profile))
         return false;
     free(steal(profile));
     return true;

@@ -17,7 +17,7 @@ const char *sleep_obstacle(const struct spec *spec)
         return "a service that shares the network of another";
     if (*str_or_empty(spec->partner))
         return "a service that shares the PID or IPC namespace of another";
-    if (options_have_vm(&spec->options))
+    if (vm_options_are_set(&spec->options))
         return "a service with 'runtime: vm'";
     return NULL;
 }

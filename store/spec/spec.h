@@ -12,7 +12,7 @@
 #define WHERRY_STORE_SPEC_SPEC_H
 
 #include "base/container/container_options.h"
-#include "base/record/key_value_pair.h"
+#include "base/record/pair.h"
 #include "base/record/record.h"
 #include "store/network/route_spec.h"
 #include "store/network/service_name_spec.h"
@@ -168,7 +168,7 @@ enum unhealthy_action {
 /* Whether a service without a check of its own runs the HEALTHCHECK of its image. */
 enum image_check_use {
     /* Do not run it; in a deploy request, the receiving node decides
-     * (node/plan/stable_list_order.h). */
+     * (node/plan/stable_order.h). */
     IMAGE_CHECK_UNSET WORD("unset"),
     IMAGE_CHECK_ON WORD("on"),
     IMAGE_CHECK_OFF WORD("off"),
@@ -310,7 +310,7 @@ struct hook_spec {
 
 /* Set if the cluster built the service's image itself, so that no registry has the image. */
 struct built_image {
-    char *source; /* the digest of the build recipe (base/dockerfile/build_recipe.h) */
+    char *source; /* the digest of the build recipe (base/dockerfile/recipe.h) */
     int64_t at_ms;
     bool whole_context; /* a copy of the recipe's field of the same name */
 } RECORD(built_image);
@@ -470,7 +470,7 @@ struct spec {
      * @startup has passed. */
     struct health_spec liveness FIELD(.since = 10);
     struct health_spec startup FIELD(.since = 10);
-    /* The task's node expands $(NAME) in @environment, @entrypoint and @command (task_variables.h).
+    /* The task's node expands $(NAME) in @environment, @entrypoint and @command (task_facts.h).
      */
     bool expand FIELD(.since = 10);
     struct sleep_spec sleep FIELD(.since = 10);

@@ -138,7 +138,7 @@ bool spec_replaces(const struct spec *from, const struct spec *to)
 
 enum spec_change spec_change_at(int64_t level, const struct spec *from, const struct spec *to)
 {
-    if (options_have_vm(&to->options) && level > LEVEL_FIRST &&
+    if (vm_options_are_set(&to->options) && level > LEVEL_FIRST &&
         (!record_equal(&resources_type, &from->limits, &to->limits) ||
          from->reservations.memory_bytes != to->reservations.memory_bytes))
         return SPEC_REPLACE;

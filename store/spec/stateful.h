@@ -4,7 +4,7 @@
  * Kubernetes StatefulSet. Part of model.h.
  *
  * A slot is one replica's position in a service, counted from 1. Replica N is in slot N + 1 and has
- * the hostname NAME-N. Its per-replica volumes are slot volumes (replica_volume_location.h) that
+ * the hostname NAME-N. Its per-replica volumes are slot volumes (slot_data.h) that
  * are identified by a name instead of a mount path, so that the replica's init containers and
  * sidecars can mount them at any path. scheduler/rollout/stateful_order.h has the rules for starts
  * and updates.

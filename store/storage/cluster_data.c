@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "store/level.h"
 #include "store/storage/storage.h"
-#include "store/storage/storage_had_data.h"
+#include "store/storage/storage_mark.h"
 #include "store/store.h"
 
 struct data_users {
@@ -38,7 +38,7 @@ static struct dataset_copy place_on(const struct node *node)
 static bool has_held_data(const struct inventory *inv, const char *node, const char *key)
 {
     return !key || store_level(inv->store) < STORAGE_MARK_LEVEL ||
-           storage_is_marked(inv->store, node, key);
+           storage_mark_exists(inv->store, node, key);
 }
 
 /* --- data that each node has of its own ------------------------------------------------------- */
@@ -77,7 +77,7 @@ static struct dataset find_own_copies(const struct inventory *inv, const char *k
     for (size_t i = 0; i < inv->rows->nodes_n; i++) {
         const struct node *node = &inv->rows->nodes[i];
         if (str_equal(node->name, home) ||
-            (!on_node[i] && (*home || !storage_is_marked(inv->store, node->name, key))))
+            (!on_node[i] && (*home || !storage_mark_exists(inv->store, node->name, key))))
             continue;
         struct dataset_copy place = place_on(node);
         place.is_unwritten = !has_held_data(inv, node->name, key);

@@ -3,7 +3,7 @@
  * cluster_data - list all data that the cluster knows, with its node and the services that use it.
  *
  * Backups and their drills, the storage that they leave out, `node rm` and `status` all derive from
- * this one list, so that none of them overlooks a kind of data. locate_task_data.h answers the same
+ * this one list, so that none of them overlooks a kind of data. datasets.h answers the same
  * question for one task. Volumes in memory are not data. Pure functions; the store's thread.
  *
  *     cleanup_cluster_data struct cluster_data data = cluster_data_read(store);
@@ -11,7 +11,7 @@
 #ifndef WHERRY_STORE_STORAGE_CLUSTER_DATA_H
 #define WHERRY_STORE_STORAGE_CLUSTER_DATA_H
 
-#include "store/storage/locate_task_data.h"
+#include "store/storage/datasets.h"
 
 struct storage_mark;
 
@@ -26,7 +26,7 @@ struct data_user {
 struct data_entry {
     enum dataset_kind kind; /* DATASET_SLOT is one volume of a slot here */
     char *name;             /* the volume's name on its node, the path, or "shop:./conf.json" */
-    char *key;              /* under which it is marked (storage_had_data.h); may be NULL */
+    char *key;              /* under which it is marked (storage_mark.h); may be NULL */
     /* place.node_name is "" if the data is on no particular node: no task has been placed yet, it
      * is on a file server, or it is a host path that gives its services no home. */
     struct dataset_copy place;

@@ -2,7 +2,7 @@
 /*
  * host_path - track the absolute paths and devices that services mount from their nodes.
  *
- * Every node reports what it has at each such path (node/task/storage/watch_host_paths.h), and the
+ * Every node reports what it has at each such path (node/task/storage/watch_paths.h), and the
  * scheduler uses these reports to place tasks (scheduler/placement/affinity.h). The node where a
  * service may have written to a path is its home for that path:
  *
@@ -53,7 +53,7 @@ struct path_home {
     char *service;
     char *node;
     bool held_data; /* the node has reported data at the path, or a user chose this home */
-    char *digest;   /* for a project file (changed_project_file.h): the version that was changed */
+    char *digest;   /* for a project file (written_file.h): the version that was changed */
     /* When the node joined, which tells it from other nodes of the same name. 0 means not known. */
     int64_t node_joined_ms FIELD(.since = 11);
 } RECORD(path_home);

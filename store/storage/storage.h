@@ -63,7 +63,7 @@ char *storage_same_written_by_both(struct volume_finder volumes, const struct sp
 bool storage_same_mount(const struct volume *a, const struct volume *b);
 
 /* Return the key under which a node remembers that the storage of @mount has held data
- * (storage_had_data.h). For a host path, a project directory or a volume that binds a directory,
+ * (storage_mark.h). For a host path, a project directory or a volume that binds a directory,
  * the key is the absolute path. For other volumes it is the volume's name. Returns NULL for storage
  * that is not tracked in this way. The caller frees the key. */
 char *storage_key(const struct mount_spec *mount, const struct volume *volume);

@@ -12,7 +12,7 @@
 #define WHERRY_STORE_STORAGE_SURVIVING_DATA_REPORT_H
 
 #include "store/model.h"
-#include "store/storage/replica_volume_location.h"
+#include "store/storage/slot_data.h"
 
 enum {
     DISK_SURVEY_LEVEL = 11, /* the cluster feature level that the survey requires */
@@ -22,7 +22,7 @@ enum found_kind {
     FOUND_VOLUME,    /* a directory among the node's volumes */
     FOUND_DIRECTORY, /* the project directory or host directory that a volume stood for */
     FOUND_COPY,      /* one of the two copies of a volume */
-    FOUND_FILE,      /* a project file that a program has changed (changed_project_file.h) */
+    FOUND_FILE,      /* a project file that a program has changed (written_file.h) */
 } WORDS(found_kind);
 
 struct found_data {

@@ -2,7 +2,7 @@
 #include "store/storage/volume_move.h"
 
 #include "base/base.h"
-#include "store/spec/runs_beside.h"
+#include "store/spec/companion.h"
 #include "store/store.h"
 #include "store/task/run_once.h"
 
@@ -58,10 +58,10 @@ static bool is_running(const struct task *task)
 }
 
 bool volume_move_has_reached(struct store *store, int64_t group, enum offsite_restore_phase phase,
-                             struct offsite_restore *ret_behind)
+                             struct data_operation *ret_behind)
 {
-    struct offsite_restore *rows;
-    const struct offsite_restore *behind = NULL;
+    struct data_operation *rows;
+    const struct data_operation *behind = NULL;
     size_t n;
     bool exists = false;
     store_list(store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
@@ -73,9 +73,9 @@ bool volume_move_has_reached(struct store *store, int64_t group, enum offsite_re
             behind = &rows[i];
     }
     if (behind && ret_behind)
-        record_copy(&offsite_restore_type, behind, ret_behind);
+        record_copy(&data_operation_type, behind, ret_behind);
     const bool has_reached = exists && !behind;
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
     return has_reached;
 }
 
@@ -92,7 +92,7 @@ char *volume_move_awaited_work(struct store *store, const char *volume)
         const struct service *s = &moving.list[i];
         cleanup_of(moving_services) struct moving_services stack = {0};
         store_list(store, TABLE_SERVICE, BY_STACK_ID, s->stack_id, &stack.list, &stack.list_n);
-        if (service_runs_once(s, &s->spec, stack.list, stack.list_n) &&
+        if (run_once_applies_to_service(s, &s->spec, stack.list, stack.list_n) &&
             has_task(store, s, task_may_be_working))
             return str_printf("%s.%s", s->stack, s->name);
     }

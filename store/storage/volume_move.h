@@ -41,7 +41,7 @@ void volume_move_services(struct store *store, const char *volume, struct moving
 /* Return true if all moves of @group are at 100 percent of @phase. Otherwise one that is not, if
  * any, is copied to @ret_behind, which may be NULL. */
 bool volume_move_has_reached(struct store *store, int64_t group, enum offsite_restore_phase phase,
-                             struct offsite_restore *ret_behind);
+                             struct data_operation *ret_behind);
 
 /* Return true if a move would interrupt @service, because it has a running task that is not being
  * stopped. */

@@ -18,12 +18,12 @@
 #include "store/offsite/offsite.h"
 
 /* List the stored operations, and then the conversions. Free the list with record_free_list(). */
-void volume_operations_list(struct store *store, struct offsite_restore **ret, size_t *ret_n);
+void volume_operations_list(struct store *store, struct data_operation **ret, size_t *ret_n);
 
 /* Read the operation that is under way on the volume @name into *@ret. Returns false if there is
  * none. A conversion counts only from the feature level REPLICATION_AHEAD_LEVEL on. Pass *@ret
  * zeroed, and release it in either case. */
-bool volume_operation_find(struct store *store, const char *name, struct offsite_restore *ret);
+bool volume_operation_find(struct store *store, const char *name, struct data_operation *ret);
 
 /* Check that no operation is under way on the volume @name. Otherwise fail with ERR_CONFLICT and
  * the operation's reason code. */
@@ -32,7 +32,7 @@ int volume_operation_check_none(struct store *store, const char *name, struct er
 /* Read the conversion of @volume into *@ret, even if it is waiting or has failed. Returns false if
  * there is none. */
 bool volume_conversion_get(struct store *store, const struct volume *volume,
-                           struct offsite_restore *ret);
+                           struct data_operation *ret);
 
 /* Return true if the volume @name is being converted, and the conversion can still be undone. */
 bool volume_is_converting(struct store *store, const char *name);

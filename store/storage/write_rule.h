@@ -2,14 +2,14 @@
 /*
  * write_rule - may this task write its datasets on its node now?
  *
- * It may if its node has the current copy of each dataset (locate_task_data.h), and no other task
+ * It may if its node has the current copy of each dataset (datasets.h), and no other task
  * writes to one of them unless a deployed file has named both. The store asks when it creates or
  * releases a task, the scheduler for each task, a node before each start, and status for what runs.
  */
 #ifndef WHERRY_STORE_STORAGE_WRITE_RULE_H
 #define WHERRY_STORE_STORAGE_WRITE_RULE_H
 
-#include "store/storage/locate_task_data.h"
+#include "store/storage/datasets.h"
 #include "store/storage/storage.h"
 
 enum {

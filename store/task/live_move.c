@@ -5,7 +5,7 @@
 #include "base/container/device_request.h"
 #include "base/container/vm_options.h"
 #include "store/model.h"
-#include "store/spec/runs_beside.h"
+#include "store/spec/companion.h"
 
 static bool has_companion(const struct service *service, const struct service *all, size_t n)
 {
@@ -38,7 +38,7 @@ const char *live_move_obstacle(const struct service *service, const struct task 
         return "it shares a namespace with another service";
     if (task->move_group != 0 && spec->replicas != 1)
         return "other replicas use its volumes";
-    if (options_have_vm(options) || str_equal(options->runtime, "runsc"))
+    if (vm_options_are_set(options) || str_equal(options->runtime, "runsc"))
         return "it has a kernel of its own";
     if (options->network_host)
         return "it uses its node's network";

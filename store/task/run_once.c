@@ -85,15 +85,15 @@ bool service_is_withdrawn(const struct service *service, const struct service *o
     return is_withdrawn;
 }
 
-bool spec_runs_once(const struct spec *spec)
+bool run_once_applies_to_spec(const struct spec *spec)
 {
     return mode_is_job(spec->mode) || spec->solo.remove_ms > 0;
 }
 
-bool service_runs_once(const struct service *service, const struct spec *spec,
-                       const struct service *others, size_t n)
+bool run_once_applies_to_service(const struct service *service, const struct spec *spec,
+                                 const struct service *others, size_t n)
 {
-    return spec_runs_once(spec) ||
+    return run_once_applies_to_spec(spec) ||
            (spec_may_complete(spec) && service_is_migration(service, others, n));
 }
 

@@ -65,12 +65,12 @@ bool service_is_rolled_back(const struct service *service);
 bool service_is_withdrawn(const struct service *service, const struct service *others, size_t n);
 
 /* Return true if tasks of @spec run once whether or not another service waits for them. */
-bool spec_runs_once(const struct spec *spec);
+bool run_once_applies_to_spec(const struct spec *spec);
 
 /* Return true if a task of @service with @spec runs only once. @spec may be from an earlier
  * revision. @others and @n are as for service_is_migration(). */
-bool service_runs_once(const struct service *service, const struct spec *spec,
-                       const struct service *others, size_t n);
+bool run_once_applies_to_service(const struct service *service, const struct spec *spec,
+                                 const struct service *others, size_t n);
 
 enum {
     UNLESS_WORKING_LEVEL = 11, /* the cluster feature level for change_task_end.unless_working */

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "store/level.h"
-#include "store/quota/disk_quota_remaining.h"
+#include "store/quota/disk_balance.h"
 #include "store/spec/spec_change.h"
 
 bool task_layer_matters(const struct spec *spec)

@@ -3,21 +3,21 @@
 
 #include "base/base.h"
 
-#include "store/task/task_kept_stopped.h"
+#include "store/task/task_hold.h"
 
 int64_t task_steady_ms(const struct task *task)
 {
     return task->health == HEALTH_NONE ? task->state_ms + TASK_STEADY_MS : 1;
 }
 
-bool task_takes_requests(const struct task *task)
+bool task_serving_takes_requests(const struct task *task)
 {
     return task->desired == DESIRED_RUN && task->state == TASK_RUNNING &&
            task->live.phase == LIVE_NONE &&
-           !(task->reason && *task->reason && reason_withdraws(reason_parse(task->reason)));
+           !(task->reason && *task->reason && task_hold_withdraws(reason_parse(task->reason)));
 }
 
-bool task_is_known_to_serve(const struct task *task)
+bool task_serving_is_known(const struct task *task)
 {
     return task_is_healthy(task) && (task->health == HEALTH_HEALTHY || task->ports.open > 0);
 }
@@ -32,7 +32,7 @@ bool task_is_silent(const struct task *task)
     return task->ports.open == 0 && (task->ports.closed > 0 || task->ports.awaited);
 }
 
-bool task_may_serve(const struct task *task)
+bool task_serving_is_possible(const struct task *task)
 {
     return task_is_healthy(task) && !task_is_silent(task);
 }
@@ -53,7 +53,7 @@ bool spec_requires_readiness(const struct spec *spec)
 
 enum traffic_rank task_traffic_rank(const struct task *task, bool requires_readiness)
 {
-    if (!task_takes_requests(task))
+    if (!task_serving_takes_requests(task))
         return TRAFFIC_NEVER;
     if (task_is_healthy(task))
         return task_is_silent(task) ? TRAFFIC_SILENT : TRAFFIC_READY;

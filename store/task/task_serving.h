@@ -44,10 +44,10 @@ enum traffic_rank task_traffic_rank(const struct task *task, bool requires_readi
 int64_t task_steady_ms(const struct task *task);
 
 /* Return true if new requests may be sent to @task: it runs, and is not about to stop. */
-bool task_takes_requests(const struct task *task);
+bool task_serving_takes_requests(const struct task *task);
 
 /* Return true if @task has passed a health check or listens on a port. */
-bool task_is_known_to_serve(const struct task *task);
+bool task_serving_is_known(const struct task *task);
 
 /* Return true if @task is healthy, and has recovered from its last failure. Health alone is not
  * enough, because a task that keeps crashing also runs now and then. */
@@ -58,7 +58,7 @@ bool task_works(const struct task *task);
 bool task_is_silent(const struct task *task);
 
 /* Return true if @task is healthy and task_is_silent() is false. */
-bool task_may_serve(const struct task *task);
+bool task_serving_is_possible(const struct task *task);
 
 /* Return true if @task has opened enough of its ports to take over from @old. */
 bool task_listens_like(const struct task *task, const struct task *old);

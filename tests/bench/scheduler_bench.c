@@ -153,7 +153,7 @@ static double baseline(const struct stage *stage)
             for (size_t i = 0; i < stage->view.nodes_n; i++) {
                 bool fits = left[i] >= spec->reservations.memory_bytes;
                 for (size_t k = 0; k < spec->constraints_n && fits; k++)
-                    fits = constraint_matches(&spec->constraints[k], &stage->nodes[i]);
+                    fits = node_labels_match(&spec->constraints[k], &stage->nodes[i]);
                 if (fits && (best == SIZE_MAX || tasks[i] < tasks[best]))
                     best = i;
             }

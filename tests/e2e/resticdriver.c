@@ -18,7 +18,7 @@
 #include "base/reason.h"
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/restic/restic_retention.h"
 
 #include <signal.h>

@@ -3,10 +3,10 @@
  * calls that finish late. An odd one: a request's message, whose type that byte chooses. */
 #include "base/base.h"
 #include "base/container/registry_login.h"
-#include "runtime/cri/common/message.h"
-#include "runtime/cri/grpc/connection.h"
-#include "runtime/cri/grpc/status.h"
-#include "runtime/cri/image/credentials.h"
+#include "runtime/cri/common/cri_message.h"
+#include "runtime/cri/grpc/grpc_connection.h"
+#include "runtime/cri/grpc/grpc_status.h"
+#include "runtime/cri/image/cri_credentials.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,9 +4,9 @@
  * the result.
  */
 #include "base/base.h"
-#include "runtime/cri/stream/http_upgrade.h"
 #include "runtime/cri/stream/mux.h"
 #include "runtime/cri/stream/terminal_size.h"
+#include "runtime/cri/stream/upgrade.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -49,8 +49,8 @@ static struct run read_frames(const struct stream_protocol *protocol, const uint
                               size_t size, size_t step)
 {
     struct run run = {.mux = protocol->websocket
-                                 ? websocket_new(protocol->base64, protocol->version >= 5)
-                                 : spdy_new()};
+                                 ? mux_new_websocket(protocol->base64, protocol->version >= 5)
+                                 : mux_new_spdy()};
     struct err err;
     run.mux->on_event = on_event;
     run.mux->arg = &run;

@@ -2,7 +2,7 @@
 /* Any bytes unfold and fold to themselves; they are also taken as a window, and as a layer with a
  * table of contents. */
 #include "base/base.h"
-#include "base/delta/gzip_tokens.h"
+#include "base/delta/gzip.h"
 #include "runtime/image_helper/registry/layer_toc.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

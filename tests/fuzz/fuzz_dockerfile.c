@@ -24,7 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         cleanup_of(build_scope) struct build_scope ports = {0};
         dockerfile_declare(&file, &recipe, &file.steps[i], &scope, &err);
         dockerfile_add_ports(&file.steps[i], &scope, &ports, &err);
-        dockerfile_chmod(file.steps[i].rest, &(mode_t){0});
+        chmod_mode_apply(file.steps[i].rest, &(mode_t){0});
     }
     return 0;
 }

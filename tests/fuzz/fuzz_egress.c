@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An egress rule with one entry a line, and the same bytes as a node's file of DNS answers. */
 #include "base/base.h"
-#include "runtime/net/egress/egress_dns_answers.h"
+#include "runtime/net/egress/egress_answers.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

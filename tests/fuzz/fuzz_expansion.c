@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Variables that refer to each other, one a line. Each line is also expanded as an argument. */
 #include "base/base.h"
-#include "base/container/variable_expansion.h"
+#include "base/container/expansion.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

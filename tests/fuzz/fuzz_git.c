@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* fuzz_git - any text as a server's list of refs, and as a repository's URL. */
 #include "base/base.h"
-#include "node/automation/git/git_ls_remote.h"
+#include "node/automation/git/git_listing.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -20,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         for (size_t k = 0; k < report.branches_n; k++)
             check(!strpbrk(report.branches[k].name, " \t\r\033:"));
     }
-    if (git_url_parse(text, &transport, &host, NULL) == 0)
+    if (git_source_parse_url(text, &transport, &host, NULL) == 0)
         check(*host && *host != '-' && *text != '-' && !strpbrk(text, " \n\"\\#;$`"));
     return 0;
 }

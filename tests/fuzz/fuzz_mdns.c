@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* fuzz_mdns - any bytes as a multicast DNS query, and as a response. */
 #include "base/base.h"
-#include "node/cluster/discovery/mdns_message.h"
+#include "node/cluster/discovery/mdns.h"
 
 #include <stdint.h>
 

@@ -15,7 +15,7 @@
 #include "base/mem.h"
 #include "cluster/log/transport.h"
 
-#include "cluster/log/libraft_compat.h"
+#include "cluster/log/libraft.h"
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  * goes back to a snapshot and a copy that does not mount: no acknowledged write is lost.
  *
  * Real are the row's rules (store/replication/replication.h) and the nodes' steps
- * (node/storage/copies/choose_next_copy_step.h). DRBD is a model. Raft is one row that takes
+ * (node/storage/copies/copy_step.h). DRBD is a model. Raft is one row that takes
  * changes in any order and after any delay, and that nodes see late. The leader is an adversary
  * that asks for any handover at any time. Each precaution is also taken out once, which must lose a
  * write.
@@ -12,7 +12,7 @@
 #include "drbd_model.h"
 
 #include "base/base.h"
-#include "node/storage/copies/choose_next_copy_step.h"
+#include "node/storage/copies/copy_step.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -203,8 +203,8 @@ static struct copy_facts read_facts(int side, bool calm)
         facts.memory.stale = true;
     if (sim.without == WITHOUT_STALE && facts.role == COPY_ROLE_SECOND && !invited)
         facts.drbd.disk = facts.attached ? DRBD_UP_TO_DATE : DRBD_DISKLESS;
-    if (sim.without == WITHOUT_STAMP && copy_is_rolled_back(&node->row.replication, &facts))
-        facts.stamp.number = copy_own_row(&node->row.replication, &facts)->stamp;
+    if (sim.without == WITHOUT_STAMP && copy_step_is_rolled_back(&node->row.replication, &facts))
+        facts.stamp.number = copy_step_own_row(&node->row.replication, &facts)->stamp;
     if (sim.without == WITHOUT_UNCLEAN || sim.without == WITHOUT_STALE)
         facts.memory.unclean = true;
     if (sim.without == WITHOUT_READ_COUNT)
@@ -223,7 +223,7 @@ static void begin_step(int side, bool calm)
     copy_step_observe(&node->step_row, &node->step_facts);
     if (sim.row.home_node_id != side + 1)
         sim.row.replication.second.rolled_back =
-            copy_is_rolled_back(&node->step_row, &node->step_facts);
+            copy_step_is_rolled_back(&node->step_row, &node->step_facts);
     node->step = copy_step_next(COPY_LANE_DEVICE, &node->step_row, &node->step_facts);
     if (sim.without == WITHOUT_STALE && node->step == COPY_STEP_STALE)
         node->step = node->step_facts.attached ? COPY_STEP_NONE : COPY_STEP_ATTACH;
@@ -243,7 +243,7 @@ static void work(int side, enum copy_step step)
     } else if (step == COPY_STEP_WRITE_STAMP || step == COPY_STEP_CREATE) {
         const struct copy_facts *f = &node->step_facts;
         sim.files[side] = (struct files){
-            .stamp.number = MAX(f->stamp.number, copy_own_row(&node->step_row, f)->stamp) + 1};
+            .stamp.number = MAX(f->stamp.number, copy_step_own_row(&node->step_row, f)->stamp) + 1};
     } else if (step == COPY_STEP_DELETE) {
         sim.files[side] = (struct files){.deleted = true};
         *device = (struct device){.status.disk = DRBD_DISKLESS, .inconsistent = true};

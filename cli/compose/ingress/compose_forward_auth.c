@@ -66,8 +66,8 @@ static void read_service(struct reader *r, const struct yaml *value, void *auth)
 
 static void read_list(struct reader *r, const struct yaml *value, char ***list, size_t *n)
 {
-    for (size_t i = 0; compose_item_of(value, i); i++) {
-        char *text = compose_text(r, compose_item_of(value, i));
+    for (size_t i = 0; compose_ingress_item_of(value, i); i++) {
+        char *text = compose_text(r, compose_ingress_item_of(value, i));
         if (text)
             compose_strings_add(list, n, text);
     }

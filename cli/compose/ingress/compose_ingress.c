@@ -14,7 +14,7 @@
 
 /* --- a route ------------------------------------------------------------------------------- */
 
-int64_t compose_only_port(struct reader *r, const struct compose_draft *draft)
+int64_t compose_ingress_only_port(struct reader *r, const struct compose_draft *draft)
 {
     const struct spec *spec = &draft->service->spec;
     const struct yaml *expose = yaml_get(yaml_get(r->services, draft->key->text), "expose");
@@ -40,8 +40,8 @@ static void normalize_host(char *host)
         *c = (char)(*c == '.' && !c[1] ? 0 : tolower((unsigned char)*c));
 }
 
-void compose_add_route(struct reader *r, const struct compose_draft *draft, const struct yaml *at,
-                       const struct route_spec *given)
+void compose_ingress_add_route(struct reader *r, const struct compose_draft *draft,
+                               const struct yaml *at, const struct route_spec *given)
 {
     struct spec *spec = &draft->service->spec;
     cleanup_of(route_spec) struct route_spec route;
@@ -99,7 +99,7 @@ static void read_short(struct reader *r, const struct compose_draft *draft, cons
     char *port = strchr(route.host, ':');
     if (port)
         *port++ = '\0';
-    route.port = port ? 0 : compose_only_port(r, draft);
+    route.port = port ? 0 : compose_ingress_only_port(r, draft);
     if (port && !compose_number(port, 1, UINT16_MAX, &route.port))
         compose_error(
             r, at, "invalid port '%.64s': expected HOST:PORT, such as shop.example.com:8000", port);
@@ -108,12 +108,12 @@ static void read_short(struct reader *r, const struct compose_draft *draft, cons
                       "requires a host name and the port that the service listens on, such as "
                       "shop.example.com:8000");
     else
-        compose_add_route(r, draft, at, &route);
+        compose_ingress_add_route(r, draft, at, &route);
 }
 
 /* --- the long form ------------------------------------------------------------------------- */
 
-const struct yaml *compose_item_of(const struct yaml *value, size_t i)
+const struct yaml *compose_ingress_item_of(const struct yaml *value, size_t i)
 {
     if (!value || value->kind == YAML_NULL)
         return NULL;
@@ -127,7 +127,8 @@ static void read_remove_headers(struct reader *r, const struct yaml *value, void
     struct route_rules *rules = &((struct route_spec *)object)->rules;
     const struct yaml *item;
     for (size_t i = 0;
-         (item = compose_item_of(value, i)) && compose_has_room(r, item, i, ROUTE_LIST_MAX); i++) {
+         (item = compose_ingress_item_of(value, i)) && compose_has_room(r, item, i, ROUTE_LIST_MAX);
+         i++) {
         cleanup_free char *name = compose_text(r, item);
         struct err err;
         if (name && route_removed_header_validate(name, &err) < 0)
@@ -140,13 +141,13 @@ static void read_remove_headers(struct reader *r, const struct yaml *value, void
 static void read_allow(struct reader *r, const struct yaml *value, void *object)
 {
     struct route_rules *rules = &((struct route_spec *)object)->rules;
-    if (!compose_item_of(value, 0))
+    if (!compose_ingress_item_of(value, 0))
         compose_error(r, value, "is empty; list address ranges, or omit it to allow all clients");
-    for (size_t i = 0; compose_item_of(value, i); i++) {
-        cleanup_free char *text = compose_text(r, compose_item_of(value, i));
+    for (size_t i = 0; compose_ingress_item_of(value, i); i++) {
+        cleanup_free char *text = compose_text(r, compose_ingress_item_of(value, i));
         struct err err;
         if (text && route_ranges_validate(&text, 1, &err) < 0)
-            compose_error(r, compose_item_of(value, i), "%s", err.msg);
+            compose_error(r, compose_ingress_item_of(value, i), "%s", err.msg);
         else if (text)
             compose_strings_add(&rules->allow, &rules->allow_n, steal(&text));
     }
@@ -227,10 +228,10 @@ static const struct compose_key route_keys[] = {
 static void add_hosts(struct reader *r, const struct compose_draft *draft, const struct yaml *hosts,
                       struct route_spec route)
 {
-    for (size_t i = 0; compose_item_of(hosts, i); i++) {
-        route.host = compose_text(r, compose_item_of(hosts, i));
+    for (size_t i = 0; compose_ingress_item_of(hosts, i); i++) {
+        route.host = compose_text(r, compose_ingress_item_of(hosts, i));
         if (route.host)
-            compose_add_route(r, draft, compose_item_of(hosts, i), &route);
+            compose_ingress_add_route(r, draft, compose_ingress_item_of(hosts, i), &route);
         free(route.host);
     }
 }
@@ -239,14 +240,14 @@ static void read_long(struct reader *r, const struct compose_draft *draft, const
 {
     cleanup_of(route_spec) struct route_spec route = {0};
     const struct yaml *host = yaml_get(map, "host"), *hosts = yaml_get(map, "hosts");
-    const struct yaml *first = compose_item_of(host ? host : hosts, 0);
+    const struct yaml *first = compose_ingress_item_of(host ? host : hosts, 0);
     size_t errors = r->errs->n;
     compose_section(r, map, route_keys, ARRAY_SIZE(route_keys), &route);
     compose_read_forward_auth(r, map, &route.rules.forward_auth);
     if (r->errs->n > errors)
         return;
     if (route.port == 0)
-        route.port = compose_only_port(r, draft);
+        route.port = compose_ingress_only_port(r, draft);
     if (!first || route.port == 0) {
         compose_error(r, map, "requires %s",
                       first ? "port:, the port that the service listens on"
@@ -275,8 +276,8 @@ struct foreign {
 static void read_x_ports(struct reader *r, const struct compose_draft *draft,
                          const struct yaml *value)
 {
-    for (size_t i = 0; compose_item_of(value, i); i++) {
-        const struct yaml *item = compose_item_of(value, i);
+    for (size_t i = 0; compose_ingress_item_of(value, i); i++) {
+        const struct yaml *item = compose_ingress_item_of(value, i);
         cleanup_free char *text = item->kind == YAML_SCALAR ? compose_text(r, item) : NULL;
         const char *colon = text ? strchr(text, ':') : NULL;
         bool named = colon && *text != '[' && text + strspn(text, "0123456789.") < colon;
@@ -297,7 +298,7 @@ static void read_service(struct reader *r, const struct compose_draft *draft,
     const struct yaml *ingress = yaml_get(yaml_get(service, "x-wherry"), "ingress");
     size_t before = compose_enter(r, "x-wherry.ingress");
     const struct yaml *item;
-    for (size_t i = 0; (item = compose_item_of(ingress, i)); i++) {
+    for (size_t i = 0; (item = compose_ingress_item_of(ingress, i)); i++) {
         if (item->kind == YAML_MAP)
             read_long(r, draft, item);
         else
@@ -317,14 +318,14 @@ static void read_service(struct reader *r, const struct compose_draft *draft,
     compose_leave(r, before);
 }
 
-void compose_read_ingress(struct reader *r, const struct yaml *root)
+void compose_ingress_read(struct reader *r, const struct yaml *root)
 {
     static const struct compose_key keys[] = {
         {"traefik-labels", IN(struct foreign, labels, VALUE_BOOL)},
         {"uncloud-ports", IN(struct foreign, x_ports, VALUE_BOOL)},
         {"sleep", .state = KEY_NOTED}, /* compose_read_sleep */
-        {"egress", .read = compose_read_stack_egress},
-        {"backup-before-deploy", .read = compose_read_stack_backup},
+        {"egress", .read = compose_egress_read_stack},
+        {"backup-before-deploy", .read = compose_backup_read_stack},
     };
     const struct yaml *ours = yaml_get(root, "x-wherry");
     struct foreign foreign = {.x_ports_known = yaml_get(ours, keys[1].name) != NULL};

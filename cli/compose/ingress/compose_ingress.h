@@ -17,19 +17,19 @@
 #define COMPOSE_STICKY_COOKIE "wherry_task"
 
 /* Read the addresses of all services. @root is the file's top level. */
-void compose_read_ingress(struct reader *r, const struct yaml *root);
+void compose_ingress_read(struct reader *r, const struct yaml *root);
 
 /* Validate @route, which was written at the YAML node @at, and add a normalized copy to the service
  * @draft. Errors are reported to @r. */
-void compose_add_route(struct reader *r, const struct compose_draft *draft, const struct yaml *at,
-                       const struct route_spec *route);
+void compose_ingress_add_route(struct reader *r, const struct compose_draft *draft,
+                               const struct yaml *at, const struct route_spec *route);
 
 /* Return the one TCP container port that the service lists under ports: and expose:. Returns 0 if
  * the service lists none, or several. */
-int64_t compose_only_port(struct reader *r, const struct compose_draft *draft);
+int64_t compose_ingress_only_port(struct reader *r, const struct compose_draft *draft);
 
 /* Return item @i of @value, which is either a single item or a list. Returns NULL if @i is past the
  * last item. */
-const struct yaml *compose_item_of(const struct yaml *value, size_t i);
+const struct yaml *compose_ingress_item_of(const struct yaml *value, size_t i);
 
 #endif

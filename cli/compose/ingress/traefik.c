@@ -66,7 +66,7 @@ static void read_balancer(struct reader *r, const char *router, struct entry *en
     struct traefik_label port = traefik_find(draft, "%s.server.port", prefix);
     struct traefik_label scheme = traefik_find(draft, "%s.server.scheme", prefix);
     struct traefik_label cookie = traefik_find(draft, "%s.sticky.cookie.name", prefix);
-    route->port = compose_only_port(r, draft);
+    route->port = compose_ingress_only_port(r, draft);
     if (name && !traefik_find(draft, "%s.*", prefix).key)
         traefik_refuse(r, service,
                        "Traefik service '%.64s' is not defined in this service's labels; put the "
@@ -212,7 +212,7 @@ static void add_entry(struct reader *r, const struct entries *all, const struct 
     }
     route.tls = secure ? ROUTE_TLS_ACME : ROUTE_TLS_NONE;
     route.rules.allow_http = secure && http;
-    compose_add_route(r, entry->rule.draft, traefik_place(r, entry->rule), &route);
+    compose_ingress_add_route(r, entry->rule.draft, traefik_place(r, entry->rule), &route);
 }
 
 void traefik_read(struct reader *r)

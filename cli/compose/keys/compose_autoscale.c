@@ -54,7 +54,7 @@ static const struct compose_key keys[] = {
     {"warm-up", IN(struct autoscale, warm_up_ms, VALUE_DURATION), .zero = -1},
 };
 
-void compose_read_autoscale(struct reader *r, const struct yaml *value, void *object)
+void compose_autoscale_read(struct reader *r, const struct yaml *value, void *object)
 {
     struct autoscale *a = &((struct compose_draft *)object)->service->spec.autoscale;
     bool on = value->kind == YAML_MAP;
@@ -120,7 +120,7 @@ static void settle(struct reader *r, const struct compose_draft *d, const struct
     spec->replicas = first;
 }
 
-void compose_settle_autoscale(struct reader *r)
+void compose_autoscale_settle(struct reader *r)
 {
     if (r->errs->n > 0) /* a value or a route that was refused would be reported as missing */
         return;

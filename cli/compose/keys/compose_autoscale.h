@@ -10,10 +10,10 @@
 
 /* Read @value, which is a mapping or false. @object is the struct compose_draft of the service that
  * is being read. */
-void compose_read_autoscale(struct reader *r, const struct yaml *value, void *object);
+void compose_autoscale_read(struct reader *r, const struct yaml *value, void *object);
 
 /* Set the initial replica count of each autoscaled service, and report settings that conflict with
  * autoscaling to @r. Call this after all services have their routes and mounts. */
-void compose_settle_autoscale(struct reader *r);
+void compose_autoscale_settle(struct reader *r);
 
 #endif

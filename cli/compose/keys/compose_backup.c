@@ -86,7 +86,7 @@ static const struct compose_key service_keys[] = {
     {"stop", IN(struct backup_spec, stop, VALUE_BOOL)},
 };
 
-void compose_read_service_backup(struct reader *r, const struct yaml *value, void *object)
+void compose_backup_read_service(struct reader *r, const struct yaml *value, void *object)
 {
     struct backup_spec *backup = &((struct compose_draft *)object)->service->spec.backup;
     if (value->kind != YAML_MAP) {
@@ -123,7 +123,7 @@ static const struct compose_key volume_keys[] = {
     SERVICE_KEY("stop"),
 };
 
-void compose_read_volume_backup(struct reader *r, const struct yaml *value, void *object)
+void compose_backup_read_volume(struct reader *r, const struct yaml *value, void *object)
 {
     if (value->kind == YAML_MAP)
         compose_section(r, value, volume_keys, ARRAY_SIZE(volume_keys), object);
@@ -131,7 +131,7 @@ void compose_read_volume_backup(struct reader *r, const struct yaml *value, void
         read_volume_schedule(r, value, object);
 }
 
-void compose_check_volume_backup(struct reader *r, const struct yaml *node,
+void compose_backup_check_volume(struct reader *r, const struct yaml *node,
                                  const struct compose_volume *def)
 {
     const struct deploy_volume *volume = &def->volume;
@@ -154,7 +154,7 @@ void compose_check_volume_backup(struct reader *r, const struct yaml *node,
 
 /* --- of the file ------------------------------------------------------------------------------ */
 
-void compose_read_stack_backup(struct reader *r, const struct yaml *value, void *object)
+void compose_backup_read_stack(struct reader *r, const struct yaml *value, void *object)
 {
     (void)object;
     compose_read_bool(r, value, &r->project.backs_up);

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* configs: and secrets:, of the top level and of services. */
 #include "cli/compose/compose_files.h"
-#include "cli/compose/compose_in_memory.h"
 #include "cli/compose/compose_sops.h"
+#include "cli/compose/compose_tree.h"
 #include "cli/compose/keys/compose_container.h"
 #include "cli/compose/keys/compose_secret_env.h"
 
 #include "base/base.h"
 #include "base/fs/file.h"
-#include "cli/compose/compose_recorded_inputs.h"
+#include "cli/compose/compose_inputs.h"
 #include "cli/compose/lfs_pointer.h"
 #include "store/network/route.h"
 #include "store/secret/secret_variable.h"

@@ -2,7 +2,7 @@
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"
-#include "cli/compose/compose_in_memory.h"
+#include "cli/compose/compose_tree.h"
 #include "cli/compose/keys/compose_container.h"
 
 enum {

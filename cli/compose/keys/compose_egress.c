@@ -33,7 +33,7 @@ static void read_rule(struct reader *r, const struct yaml *value, struct spec *s
         compose_error(r, value, "%s", err.msg);
 }
 
-void compose_read_egress(struct reader *r, const struct yaml *value, void *object)
+void compose_egress_read(struct reader *r, const struct yaml *value, void *object)
 {
     read_rule(r, value, &((struct compose_draft *)object)->service->spec);
 }
@@ -46,7 +46,7 @@ static bool has_service(const struct reader *r, const char *name)
     return false;
 }
 
-void compose_read_stack_egress(struct reader *r, const struct yaml *value, void *object)
+void compose_egress_read_stack(struct reader *r, const struct yaml *value, void *object)
 {
     cleanup_of(spec) struct spec all = {0};
     (void)object;

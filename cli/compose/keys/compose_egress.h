@@ -9,10 +9,10 @@
 #include "cli/compose/compose_reader.h"
 
 /* Read a service's rule. @object is the struct compose_draft of the service that is being read. */
-void compose_read_egress(struct reader *r, const struct yaml *value, void *object);
+void compose_egress_read(struct reader *r, const struct yaml *value, void *object);
 
 /* Read the top-level rule, and copy it to each service that has no rule of its own. Call this after
  * the services have been read. @object is unused. */
-void compose_read_stack_egress(struct reader *r, const struct yaml *value, void *object);
+void compose_egress_read_stack(struct reader *r, const struct yaml *value, void *object);
 
 #endif

@@ -7,7 +7,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/text/text_file.h"
-#include "cli/compose/compose_recorded_inputs.h"
+#include "cli/compose/compose_inputs.h"
 
 #include <sys/stat.h>
 

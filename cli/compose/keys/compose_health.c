@@ -2,7 +2,7 @@
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"
-#include "cli/compose/keys/compose_probes.h"
+#include "cli/compose/keys/compose_probe.h"
 
 enum {
     RETRIES_MAX = 10000,
@@ -99,7 +99,7 @@ void compose_settle_health(struct reader *r, struct compose_draft *draft)
     const struct yaml *action = yaml_get(yaml_get(draft->node, "x-wherry"), "on-unhealthy");
     if (draft->probe && (health->test_n > 0 || draft->health_disabled))
         compose_error(r, draft->probe, "healthcheck and probe cannot be used together");
-    compose_settle_readiness(r, draft);
+    compose_probe_settle_readiness(r, draft);
     if (health_is_checked(health))
         return;
     if (draft->health_disabled) {

@@ -13,7 +13,7 @@ static struct spec *spec_in(void *draft)
     return &((struct compose_draft *)draft)->service->spec;
 }
 
-void compose_read_backoff(struct reader *r, const struct yaml *value, void *object)
+void compose_lifecycle_read_backoff(struct reader *r, const struct yaml *value, void *object)
 {
     static const struct compose_key backoff_keys[] = {
         {"first", IN(struct restart_policy, delay_ms, VALUE_DURATION)},
@@ -28,7 +28,7 @@ void compose_read_backoff(struct reader *r, const struct yaml *value, void *obje
                       "long as 'first'");
 }
 
-void compose_read_deploy_hook(struct reader *r, const struct yaml *value, void *object)
+void compose_lifecycle_read_deploy_hook(struct reader *r, const struct yaml *value, void *object)
 {
     struct deploy_hook *hook = &spec_in(object)->lifecycle.hook;
     bool *const moments[] = {&hook->pre_install, &hook->post_install, &hook->pre_upgrade,
@@ -42,7 +42,7 @@ void compose_read_deploy_hook(struct reader *r, const struct yaml *value, void *
     }
 }
 
-void compose_read_start_after(struct reader *r, const struct yaml *value, void *object)
+void compose_lifecycle_read_start_after(struct reader *r, const struct yaml *value, void *object)
 {
     static const struct compose_key sidecar_keys[] = {
         {"service", IN(struct early_sidecar, service, VALUE_TEXT)},
@@ -62,7 +62,7 @@ void compose_read_start_after(struct reader *r, const struct yaml *value, void *
     }
 }
 
-void compose_read_ready_with(struct reader *r, const struct yaml *value, void *object)
+void compose_lifecycle_read_ready_with(struct reader *r, const struct yaml *value, void *object)
 {
     struct lifecycle *life = &spec_in(object)->lifecycle;
     if (!compose_is_list(r, value, "a list of sidecars"))
@@ -104,7 +104,7 @@ static void check_listed(struct reader *r, const struct compose_draft *draft, co
                       str_or_empty(name), why);
 }
 
-void compose_settle_lifecycle(struct reader *r, const struct compose_draft *draft)
+void compose_lifecycle_settle(struct reader *r, const struct compose_draft *draft)
 {
     struct spec *spec = &draft->service->spec;
     struct lifecycle *life = &spec->lifecycle;

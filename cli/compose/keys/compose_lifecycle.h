@@ -14,22 +14,22 @@
 #include "cli/compose/compose_reader.h"
 
 /* Read x-wherry.backoff, a mapping with the first and the longest delay between restarts. */
-void compose_read_backoff(struct reader *r, const struct yaml *value, void *object);
+void compose_lifecycle_read_backoff(struct reader *r, const struct yaml *value, void *object);
 
 /* Read x-wherry.hook, which names the phase of a deploy in which a job runs, such as pre-install,
  * or a list of phases. */
-void compose_read_deploy_hook(struct reader *r, const struct yaml *value, void *object);
+void compose_lifecycle_read_deploy_hook(struct reader *r, const struct yaml *value, void *object);
 
 /* Read x-wherry.start-after, which lists the sidecars that start before the service. Each item is a
  * name or a mapping. */
-void compose_read_start_after(struct reader *r, const struct yaml *value, void *object);
+void compose_lifecycle_read_start_after(struct reader *r, const struct yaml *value, void *object);
 
 /* Read x-wherry.ready-with, which names the sidecars that must be healthy before a task of the
  * service counts as started. */
-void compose_read_ready_with(struct reader *r, const struct yaml *value, void *object);
+void compose_lifecycle_read_ready_with(struct reader *r, const struct yaml *value, void *object);
 
 /* Validate the keys above for @draft, and record whether the service lacks a restart setting. Call
  * this after all services are read, and their dependencies and shared namespaces are resolved. */
-void compose_settle_lifecycle(struct reader *r, const struct compose_draft *draft);
+void compose_lifecycle_settle(struct reader *r, const struct compose_draft *draft);
 
 #endif

@@ -2,7 +2,7 @@
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"
-#include "base/dockerfile/build_recipe.h"
+#include "base/dockerfile/recipe.h"
 #include "base/net/netip.h"
 #include "store/network/network_gateway.h"
 #include "store/network/task_network.h"

@@ -62,7 +62,7 @@ static const char *why_not(const struct reader *r, const struct compose_service 
         return "that is this service";
     if (options_have_userns(&own->spec.options))
         return "a container with 'userns_mode: auto' cannot join another's namespaces";
-    if (options_have_vm(&own->spec.options) || options_have_vm(&other->spec.options))
+    if (vm_options_are_set(&own->spec.options) || vm_options_are_set(&other->spec.options))
         return "a virtual machine shares no namespaces";
     if (str_equal(spec_beside(&own->spec), other->name) && !*str_or_empty(own->spec.network_stack))
         return NULL;
@@ -88,7 +88,7 @@ static void settle(struct reader *r, const struct compose_draft *d, const struct
     *ret_of = str_copy(spec->partner ? SPEC_PARTNER_TASK : SPEC_NETWORK_TASK);
 }
 
-void compose_settle_partners(struct reader *r)
+void compose_pid_ipc_settle(struct reader *r)
 {
     for (size_t i = 0; i < r->drafts_n; i++) {
         const struct compose_draft *d = &r->drafts[i];

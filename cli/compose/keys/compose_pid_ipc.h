@@ -9,6 +9,6 @@ struct reader;
  * namespaces it joins. Call it once all services and their network_mode are read. A value that
  * cannot be honored is ignored with a warning, never an error, because released versions accept any
  * name. */
-void compose_settle_partners(struct reader *r);
+void compose_pid_ipc_settle(struct reader *r);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "cli/compose/keys/compose_container.h"
-#include "cli/compose/keys/compose_service_names.h"
+#include "cli/compose/keys/compose_names.h"
 #include "store/network/service_names.h"
 
 static void read_namespace_file(struct reader *r, const struct yaml *value, void *object)
@@ -28,7 +28,7 @@ static void read_services(struct reader *r, const struct yaml *value, void *obje
     for (size_t i = 0;
          i < value->n && compose_has_room(r, value->pairs[i].key, i, SERVICE_NAMES_MAX); i++) {
         struct pod_service service = {.name = str_copy(value->pairs[i].key->text)};
-        compose_read_port_list(r, value->pairs[i].value, &service.ports, &service.ports_n);
+        compose_names_read_port_list(r, value->pairs[i].value, &service.ports, &service.ports_n);
         LIST_ADD(pod->services) = service;
     }
 }
@@ -40,7 +40,7 @@ static const struct compose_key pod_keys[] = {
     {"services", .read = read_services},
 };
 
-void compose_read_pod(struct reader *r, const struct yaml *value, void *object)
+void compose_pod_read(struct reader *r, const struct yaml *value, void *object)
 {
     struct kubernetes_pod *pod = &((struct compose_draft *)object)->service->spec.lifecycle.pod;
     compose_section(r, value, pod_keys, ARRAY_SIZE(pod_keys), pod);

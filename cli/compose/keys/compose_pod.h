@@ -6,7 +6,7 @@
 #include "cli/compose/compose_reader.h"
 
 /* Read the mapping @value into @object, the struct compose_draft of the service being read.
- * compose_settle_lifecycle() validates the result. */
-void compose_read_pod(struct reader *r, const struct yaml *value, void *object);
+ * compose_lifecycle_settle() validates the result. */
+void compose_pod_read(struct reader *r, const struct yaml *value, void *object);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pre_start: each step is read as a small service, whose values then move into the real one. */
-#include "cli/compose/keys/compose_scratch_and_owner.h"
+#include "cli/compose/keys/compose_prestart.h"
 
 #include "base/base.h"
 #include "cli/compose/keys/compose_container.h"
@@ -30,7 +30,7 @@ static const struct compose_key step_wherry_keys[] = {
     {"volumes", .read = compose_read_mounts},
     {"configs", .read = compose_read_configs},
     {"secrets", .read = compose_read_secrets},
-    {"scratch", .read = compose_read_scratch},
+    {"scratch", .read = compose_prestart_read_scratch},
     {"cap_add", .read = compose_read_cap_add},
     {"cap_drop", .read = compose_read_cap_drop},
     {"group_add", IN_SPEC_LIST(options.group_add), .form = OPTION_GROUP, .max = OPTIONS_GROUPS_MAX},
@@ -131,7 +131,7 @@ static void read_step(struct reader *r, const struct yaml *node, struct compose_
     free(s.name);
 }
 
-void compose_settle_pre_start(struct reader *r, struct compose_draft *draft)
+void compose_prestart_settle(struct reader *r, struct compose_draft *draft)
 {
     const struct yaml *list = yaml_get(draft->node, "pre_start");
     if (!list || list->kind == YAML_NULL)

@@ -2,11 +2,11 @@
 #include "cli/compose/keys/compose_container.h"
 
 #include "base/base.h"
-#include "base/container/signals.h"
+#include "base/container/container_signal.h"
 #include "base/container/vm_options.h"
 #include "base/fs/path_normalize.h"
-#include "cli/compose/keys/compose_scratch_and_owner.h"
-#include "cli/compose/keys/compose_service_names.h"
+#include "cli/compose/keys/compose_names.h"
+#include "cli/compose/keys/compose_prestart.h"
 #include "store/spec/options.h"
 #include "store/spec/swarm_template.h"
 
@@ -59,7 +59,7 @@ static void read_working_dir(struct reader *r, const struct yaml *value, void *o
 {
     char **dir = &spec_of(object)->working_dir;
     compose_read_text(r, value, dir);
-    path_resolve_dots(*dir);
+    path_normalize(*dir);
     if (*dir && (*dir)[0] != '/')
         compose_error(r, value, "'%.100s' must be an absolute path", *dir);
 }
@@ -264,7 +264,7 @@ static void check_together(struct reader *r, const struct compose_draft *draft, 
     const char *key = options_refused_in_vm(&draft->service->spec);
     if (key) {
         const struct yaml *value = yaml_get(draft->node, key);
-        vm_refuse(key, &err);
+        vm_options_refuse(key, &err);
         compose_error(r, value ? value : draft->key, "%s", err.msg);
     }
 }
@@ -286,11 +286,11 @@ void compose_read_service(struct reader *r, const struct yaml *node, struct comp
     if (yaml_get(node, "links"))
         compose_read_links(r, yaml_get(node, "links"), draft);
     compose_settle_environment(r, draft);
-    compose_settle_pre_start(r, draft);
+    compose_prestart_settle(r, draft);
     compose_settle_networks(r, draft);
     compose_settle_limits(r, draft);
     compose_settle_deploy(r, draft);
     compose_settle_rollout(draft);
-    compose_settle_service_names(r, draft);
+    compose_names_settle(r, draft);
     check_together(r, draft, errors);
 }

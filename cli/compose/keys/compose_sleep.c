@@ -115,7 +115,7 @@ static void read_service(struct reader *r, const struct compose_draft *draft)
     compose_leave(r, before);
 }
 
-void compose_read_sleep(struct reader *r, const struct yaml *root)
+void compose_sleep_read(struct reader *r, const struct yaml *root)
 {
     cleanup_of(sleep_spec) struct sleep_spec common = {0};
     if (key_of(root)) {

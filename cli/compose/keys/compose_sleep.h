@@ -10,6 +10,6 @@
 
 /* Read x-wherry.sleep of each service. A service that lacks the key and is able to sleep gets the
  * default from @root, the file's top level. Call this after all services are read. */
-void compose_read_sleep(struct reader *r, const struct yaml *root);
+void compose_sleep_read(struct reader *r, const struct yaml *root);
 
 #endif

@@ -9,7 +9,7 @@ static const struct compose_key keys[] = {
     {"first", IN(struct stateful, first, VALUE_NUMBER), .min = 0, .max = STATEFUL_FIRST_MAX},
 };
 
-void compose_read_stateful(struct reader *r, const struct yaml *value, void *object)
+void compose_stateful_read(struct reader *r, const struct yaml *value, void *object)
 {
     struct stateful *stateful = &((struct compose_draft *)object)->service->spec.stateful;
     stateful->on = true;
@@ -119,7 +119,7 @@ static void check_service(struct reader *r, const struct compose_draft *draft)
     warn_of_shared_volume(r, at, path, spec);
 }
 
-void compose_settle_stateful(struct reader *r)
+void compose_stateful_settle(struct reader *r)
 {
     for (size_t i = 0; i < r->drafts_n; i++) {
         struct spec *spec = &r->drafts[i].service->spec;

@@ -11,11 +11,11 @@
 
 /* Read x-wherry.stateful, a boolean or a mapping. @object is the struct compose_draft of the
  * service that is being read. */
-void compose_read_stateful(struct reader *r, const struct yaml *value, void *object);
+void compose_stateful_read(struct reader *r, const struct yaml *value, void *object);
 
 /* Change each mount of a per-replica volume so that it refers to the replica's own volume instead
  * of a named volume, and validate each stateful service. Call it when all services are read, before
  * the volumes get their full names. */
-void compose_settle_stateful(struct reader *r);
+void compose_stateful_settle(struct reader *r);
 
 #endif

@@ -11,7 +11,7 @@
 struct reader;
 
 /* Mark the services that have templates, translate the volumes, and warn of templates that stay as
- * they are. Call this before compose_settle_stateful(). It leaves manifests alone. */
+ * they are. Call this before compose_stateful_settle(). It leaves manifests alone. */
 void compose_templates_settle(struct reader *r);
 
 #endif

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/fs/path_normalize.h"
-#include "cli/compose/compose_mount_paths.h"
+#include "cli/compose/compose_source.h"
 #include "cli/compose/keys/compose_backup.h"
-#include "cli/compose/keys/compose_scratch_and_owner.h"
+#include "cli/compose/keys/compose_prestart.h"
 #include "store/spec/options.h"
 
 #include <strings.h>
@@ -47,7 +47,7 @@ static bool add_mount(struct reader *r, struct compose_draft *draft, struct moun
                       str_or_empty(e->target));
         return false;
     }
-    path_resolve_dots(e->target);
+    path_normalize(e->target);
     for (size_t len = strlen(e->target); len > 1 && e->target[len - 1] == '/'; len--)
         e->target[len - 1] = '\0';
     if (e->target[1] == '\0') {
@@ -106,7 +106,7 @@ static void add_bind(struct reader *r, struct compose_draft *draft, struct mount
     if (!*str_or_empty(e->source)) {
         compose_error(r, e->at, "a bind mount requires source:");
     } else if (e->source[0] == '/') {
-        path_resolve_dots(e->source);
+        path_normalize(e->source);
         if (r->project.file && e->at->kind != YAML_MAP)
             compose_strings_add(&r->project.host_folders, &r->project.host_folders_n,
                                 str_copy(e->source));
@@ -269,7 +269,7 @@ static void read_tmpfs_options(struct reader *r, const struct yaml *value, void 
 
 static void read_owner(struct reader *r, const struct yaml *value, void *object)
 {
-    compose_read_owner(r, value, &((struct mount_entry *)object)->owner);
+    compose_prestart_read_owner(r, value, &((struct mount_entry *)object)->owner);
 }
 
 static const struct compose_key mount_keys[] = {
@@ -440,7 +440,7 @@ static void read_copies(struct reader *r, const struct yaml *value, void *object
 }
 
 static const struct compose_key volume_wherry_keys[] = {
-    {"backup", .read = compose_read_volume_backup},
+    {"backup", .read = compose_backup_read_volume},
     {"copies", .read = read_copies},
     {"min-size", IN(struct compose_volume, volume.min_bytes, VALUE_SIZE)},
     {"per-replica", IN(struct compose_volume, per_replica, VALUE_BOOL)},
@@ -465,7 +465,7 @@ static void read_volume(struct reader *r, const struct yaml_pair *pair)
     struct compose_volume *def = &LIST_ADD(r->volume_defs);
     *def = (struct compose_volume){.key = str_copy(pair->key->text)};
     compose_section(r, pair->value, volume_keys, ARRAY_SIZE(volume_keys), def);
-    compose_check_volume_backup(r, pair->value, def);
+    compose_backup_check_volume(r, pair->value, def);
     if (def->per_replica &&
         (def->external || def->refusal.text ||
          !record_equal(&deploy_volume_type, &def->volume, &(struct deploy_volume){0})))

@@ -7,10 +7,10 @@
 #include "cli/compose/keys/compose_backup.h"
 #include "cli/compose/keys/compose_egress.h"
 #include "cli/compose/keys/compose_lifecycle.h"
+#include "cli/compose/keys/compose_names.h"
 #include "cli/compose/keys/compose_pod.h"
-#include "cli/compose/keys/compose_probes.h"
-#include "cli/compose/keys/compose_scratch_and_owner.h"
-#include "cli/compose/keys/compose_service_names.h"
+#include "cli/compose/keys/compose_prestart.h"
+#include "cli/compose/keys/compose_probe.h"
 #include "cli/compose/keys/compose_stateful.h"
 #include "store/spec/docker_access.h"
 
@@ -130,10 +130,10 @@ void compose_settle_docker(struct spec *spec)
 }
 
 static const struct compose_key keys[] = {
-    {"autoscale", .read = compose_read_autoscale},
-    {"backup", .read = compose_read_service_backup},
+    {"autoscale", .read = compose_autoscale_read},
+    {"backup", .read = compose_backup_read_service},
     {"docker", .read = read_docker},
-    {"egress", .read = compose_read_egress},
+    {"egress", .read = compose_egress_read},
     {"failover", .read = read_failover},
     {"ingress", .state = KEY_NOTED}, /* compose_read_ingress */
     {"drain", IN_SPEC(drain_ms, VALUE_DURATION), .zero = -1},
@@ -141,28 +141,28 @@ static const struct compose_key keys[] = {
     {"update", .read = compose_read_auto_update},
     {"affinity", .read = read_affinity},
     {"prefer", .read = read_prefer},
-    {"service-ports", .read = compose_read_service_ports},
-    {"names", .read = compose_read_service_names},
-    {"domains", .read = compose_read_service_domains},
+    {"service-ports", .read = compose_names_read_ports},
+    {"names", .read = compose_names_read},
+    {"domains", .read = compose_names_read_domains},
     {"rebalance", .read = read_rebalance},
-    {"scratch", .read = compose_read_scratch},
+    {"scratch", .read = compose_prestart_read_scratch},
     {"sleep", .state = KEY_NOTED}, /* compose_read_sleep */
     {"single", .read = read_single},
     {"on-change", .read = read_on_change},
-    {"probe", .read = compose_read_probe},
+    {"probe", .read = compose_probe_read},
     {"readiness", .state = KEY_NOTED}, /* compose_settle_readiness */
-    {"liveness", .read = compose_read_liveness},
-    {"startup", .read = compose_read_startup},
-    {"stateful", .read = compose_read_stateful},
+    {"liveness", .read = compose_probe_read_liveness},
+    {"startup", .read = compose_probe_read_startup},
+    {"stateful", .read = compose_stateful_read},
     {"sidecar", IN_SPEC(sidecar, VALUE_BOOL)},
-    {"start-after", .read = compose_read_start_after},
-    {"ready-with", .read = compose_read_ready_with},
+    {"start-after", .read = compose_lifecycle_read_start_after},
+    {"ready-with", .read = compose_lifecycle_read_ready_with},
     {"patient", IN_SPEC(lifecycle.patient, VALUE_BOOL)},
     {"fresh-volumes", IN_SPEC(lifecycle.fresh_volumes, VALUE_BOOL)},
     {"unique-names", IN_SPEC(lifecycle.unique_names, VALUE_BOOL)},
-    {"pod", .read = compose_read_pod},
-    {"backoff", .read = compose_read_backoff},
-    {"hook", .read = compose_read_deploy_hook},
+    {"pod", .read = compose_pod_read},
+    {"backoff", .read = compose_lifecycle_read_backoff},
+    {"hook", .read = compose_lifecycle_read_deploy_hook},
     {"hook-weight", IN_SPEC(lifecycle.hook.weight, VALUE_NUMBER), .min = INT32_MIN,
      .max = INT32_MAX},
     {"expand", IN_SPEC(expand, VALUE_BOOL)},

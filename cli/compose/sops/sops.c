@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/compose/sops/sops_reader.h"
+#include "cli/compose/sops/sops_internal.h"
 
 #include "base/base.h"
 #include "base/digest.h"

@@ -11,7 +11,7 @@
 #define WHERRY_CLI_COMPOSE_SOPS_SOPS_H
 
 #include "base/buf.h"
-#include "base/record/key_value_pair.h"
+#include "base/record/pair.h"
 
 struct err;
 

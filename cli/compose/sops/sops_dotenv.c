@@ -3,7 +3,7 @@
  * The dotenv format of sops. It knows no quotes: a name ends at the first '=', a value at the end
  * of its line, and "\n" stands for a line break. Names that start with "sops_" are metadata.
  */
-#include "cli/compose/sops/sops_reader.h"
+#include "cli/compose/sops/sops_internal.h"
 
 #include "base/base.h"
 #include "base/text/text_file.h"

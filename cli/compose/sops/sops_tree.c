@@ -3,7 +3,7 @@
  * The YAML, JSON and binary formats of sops. The metadata is under the top-level key "sops". The
  * tree is written out again while it is decrypted, with all strings in double quotes.
  */
-#include "cli/compose/sops/sops_reader.h"
+#include "cli/compose/sops/sops_internal.h"
 
 #include "base/base.h"
 #include "cli/compose/yaml/yaml.h"

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/text/text_decode.h"
-#include "cli/compose/yaml/empty_block_workaround.h"
+#include "cli/compose/yaml/empty_block.h"
+#include "cli/compose/yaml/text_encoding.h"
 #include "cli/compose/yaml/yaml_indentation.h"
-#include "cli/compose/yaml/yaml_syntax_fixes.h"
 #include "cli/text/utf8.h"
 
 #include <libfyaml.h>

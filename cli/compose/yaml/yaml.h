@@ -68,7 +68,7 @@ struct yaml_error {
     int column;
     char msg[240];
     bool syntax;        /* found by libfyaml */
-    size_t empty_block; /* for the parser itself: see empty_block_workaround.h */
+    size_t empty_block; /* for the parser itself: see empty_block.h */
 };
 
 /* Parse @len bytes, saved as text_decode.h allows. Returns 0, or ERR_INVALID with @error filled

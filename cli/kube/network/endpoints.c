@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Services without a selector stand for fixed addresses, which become entries in /etc/hosts. */
 #include "base/base.h"
-#include "cli/kube/network/service.h"
+#include "cli/kube/network/kube_service.h"
 
 static void add_host(struct kube *k, const struct kube_pod *pod, const struct yaml *at,
                      const char *name)

@@ -2,7 +2,7 @@
 /* HTTPRoute objects of the Gateway API. Their Gateway is Wherry's ingress. */
 #include "base/base.h"
 #include "cli/compose/compose_reader.h"
-#include "cli/kube/network/site_routes.h"
+#include "cli/kube/network/kube_sites.h"
 
 enum {
     TIMEOUT_MAX_S = 7 * 24 * 3600,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Ingress objects, also in the form that they had before networking.k8s.io/v1. */
 #include "base/base.h"
-#include "cli/kube/network/site_routes.h"
+#include "cli/kube/network/kube_sites.h"
 
 struct ingress {
     struct kube_sites *sites;

@@ -2,7 +2,7 @@
 /* Traefik's IngressRoute objects whose rules consist of hosts and paths. */
 #include "base/base.h"
 #include "cli/compose/ingress/traefik.h"
-#include "cli/kube/network/site_routes.h"
+#include "cli/kube/network/kube_sites.h"
 
 static void read_service(struct kube_sites *sites, const struct yaml *at, struct kube_route route,
                          const struct traefik_matches *matches)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Traefik's Middleware objects as the settings of a route. */
 #include "base/base.h"
-#include "cli/kube/network/site_routes.h"
+#include "cli/kube/network/kube_sites.h"
 #include "store/network/route.h"
 
 enum {

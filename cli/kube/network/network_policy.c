@@ -8,7 +8,7 @@
  */
 #include "base/base.h"
 #include "base/net/egress_rule.h"
-#include "cli/kube/network/policy_egress.h"
+#include "cli/kube/network/kube_egress.h"
 #include "store/network/cluster_network.h"
 
 enum {
@@ -145,7 +145,7 @@ static struct reach read_rules(const struct policies *p, const struct kube_objec
             read_peer(p, policy, peers->items[n], &reach);
         reach.ports = has_ports && (reach.everybody || reach.pods);
         reach.all_ports = !has_ports && reach.everybody;
-        if (direction == EGRESS && kube_is_dns_rule(k, rule))
+        if (direction == EGRESS && kube_egress_is_dns_rule(k, rule))
             reach = (struct reach){0};
         add_reach(&all, &reach);
         if (direction == EGRESS)

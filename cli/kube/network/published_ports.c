@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* NodePort and LoadBalancer Services, and externalIPs, as published ports. */
 #include "base/base.h"
-#include "cli/kube/network/service.h"
+#include "cli/kube/network/kube_service.h"
 
 enum {
     HTTP_PORT = 80,

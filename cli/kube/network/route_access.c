@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What protects a route: passwords, allow-lists and forward auth. */
 #include "base/base.h"
-#include "cli/kube/network/site_routes.h"
+#include "cli/kube/network/kube_sites.h"
 
 #define AUTH_SERVICE_ANNOTATION "wherry/auth-service"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The DNS names of Services, and the ports that their addresses translate. */
 #include "base/base.h"
-#include "cli/kube/network/service.h"
+#include "cli/kube/network/kube_service.h"
 #include "store/network/service_names.h"
 
 #define NODE_NAME_SERVER   "169.254.1.1"

@@ -6,8 +6,8 @@
 #include "cli/kube/workload/mounts.h"
 
 #include "base/base.h"
-#include "cli/kube/workload/downward_api.h"
-#include "cli/kube/workload/variable_template.h"
+#include "cli/kube/workload/downward.h"
+#include "cli/kube/workload/template.h"
 
 enum {
     MODE_USUAL = 0644,

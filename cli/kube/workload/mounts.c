@@ -2,9 +2,9 @@
 #include "cli/kube/workload/mounts.h"
 
 #include "base/base.h"
+#include "cli/kube/workload/claims.h"
 #include "cli/kube/workload/quantity.h"
 #include "cli/kube/workload/variables.h"
-#include "cli/kube/workload/volume_claims.h"
 #include "store/storage/host_path.h"
 
 /* The API server adds this volume, with its token, to each Pod. */

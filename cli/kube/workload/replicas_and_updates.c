@@ -3,8 +3,8 @@
 #include "cli/kube/workload/workload.h"
 
 #include "base/base.h"
+#include "cli/kube/workload/claims.h"
 #include "cli/kube/workload/quantity.h"
-#include "cli/kube/workload/volume_claims.h"
 
 enum {
     PROGRESS_DEADLINE_SECONDS = 600, /* the default, in Kubernetes and here */

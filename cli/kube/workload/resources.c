@@ -3,7 +3,7 @@
 #include "cli/kube/workload/workload.h"
 
 #include "base/base.h"
-#include "cli/compose/compose_in_memory.h"
+#include "cli/compose/compose_tree.h"
 #include "cli/kube/workload/quantity.h"
 
 enum {

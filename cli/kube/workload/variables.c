@@ -2,8 +2,8 @@
 #include "cli/kube/workload/variables.h"
 
 #include "base/base.h"
-#include "cli/kube/workload/downward_api.h"
-#include "cli/kube/workload/variable_template.h"
+#include "cli/kube/workload/downward.h"
+#include "cli/kube/workload/template.h"
 
 #include <ctype.h>
 

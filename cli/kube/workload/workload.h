@@ -8,12 +8,12 @@
  * pre_start list.
  *
  * Mistakes are reported with kube_error(), and the translation goes on. Fields that are never
- * marked as read get a warning at the end (kube_reader.h). All memory belongs to the struct kube.
+ * marked as read get a warning at the end (kube_internal.h). All memory belongs to the struct kube.
  */
 #ifndef WHERRY_CLI_KUBE_WORKLOAD_WORKLOAD_H
 #define WHERRY_CLI_KUBE_WORKLOAD_WORKLOAD_H
 
-#include "cli/kube/kube_reader.h"
+#include "cli/kube/kube_internal.h"
 
 struct claim;
 struct variables;

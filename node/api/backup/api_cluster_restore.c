@@ -47,7 +47,7 @@ void api_cluster_restore(struct api_call *c, const void *request)
 
 void api_cluster_restore_start(struct api_call *c, const void *request)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     (void)request;
     if (restored_cluster_find(c->daemon->store, &row) < 0 || row.phase != RESTORE_HELD)
         api_reply(c, &(struct empty){0});

@@ -4,7 +4,7 @@
 #include "base/reason.h"
 #include "base/text/utf8.h"
 #include "node/api/api.h"
-#include "node/api/backup/restore_api_helpers.h"
+#include "node/api/backup/restore_call.h"
 #include "node/backup/restore/backup_download.h"
 #include "node/common/daemon.h"
 

@@ -15,10 +15,10 @@
 #include "node/cluster/member/space.h"
 #include "node/common/daemon.h"
 #include "node/monitor/status/offsite_report.h"
-#include "store/offsite/offsite_host_paths.h"
+#include "store/offsite/offsite_drill.h"
+#include "store/offsite/offsite_gaps.h"
 #include "store/offsite/offsite_items.h"
-#include "store/offsite/offsite_restore_tests.h"
-#include "store/offsite/storage_not_backed_up.h"
+#include "store/offsite/offsite_path.h"
 
 enum {
     READERS_MAX = 8, /* each is a restic process */
@@ -99,7 +99,7 @@ static void add_job(struct offsite_run_reply *reply, enum offsite_kind kind, con
 /* "backup: false" yields only to the item's own name. */
 static void add_item(struct requesting *q, const struct offsite_item *item, bool by_own_name)
 {
-    if (!offsite_target_covers(q->target, item))
+    if (!offsite_path_is_covered(q->target, item))
         LIST_ADD(q->reply.skipped) =
             str_printf("target %s does not get host path %s", q->target->name, item->item);
     else if (str_equal(item->schedule, OFFSITE_OFF) && !by_own_name)
@@ -161,7 +161,7 @@ static int add_named(struct requesting *q, const char *given, struct err *err)
 static void add_drills(struct requesting *q, const struct offsite_target *target)
 {
     const size_t first = q->items_n;
-    offsite_drills_add(q->call->daemon->store, target, &q->items, &q->items_n);
+    offsite_drill_add(q->call->daemon->store, target, &q->items, &q->items_n);
     for (size_t i = first; i < q->items_n; i++)
         add_job(&q->reply, OFFSITE_DRILL, q->items[i].item);
 }

@@ -4,17 +4,17 @@
 #include "base/list.h"
 #include "base/reason.h"
 #include "node/api/api.h"
-#include "node/api/backup/restore_api_helpers.h"
-#include "node/backup/restore/restore_disk_steps.h"
+#include "node/api/backup/restore_call.h"
+#include "node/backup/restore/restore_work.h"
 #include "node/cluster/call/elsewhere.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/plan/foresee.h"
 #include "store/level.h"
+#include "store/offsite/data_operation.h"
+#include "store/offsite/offsite_drill.h"
 #include "store/offsite/offsite_items.h"
-#include "store/offsite/offsite_restore_tests.h"
-#include "store/offsite/offsite_restores.h"
 #include "store/replication/replication.h"
 #include "store/storage/file_volume.h"
 #include "store/storage/volume_operation.h"
@@ -36,7 +36,7 @@ char *restore_call_clean_path(const char *path)
     return str_copy(clean + (*clean == '/'));
 }
 
-void restore_call_describe(struct store *store, const struct offsite_restore *row,
+void restore_call_describe(struct store *store, const struct data_operation *row,
                            struct restore_info *ret)
 {
     cleanup_of(node) struct node node = {0};
@@ -55,9 +55,9 @@ void restore_call_describe(struct store *store, const struct offsite_restore *ro
                                             .method = str_copy(offsite_method_names[row->method])},
                                  .size_bytes = row->bytes,
                                  .phase = str_copy(offsite_restore_phase_names[row->phase]),
-                                 .status = offsite_restore_status(store, row),
+                                 .status = data_operation_status(store, row),
                                  .percent = row->percent,
-                                 .waits_for_user = offsite_restore_waits_for_user(store, row),
+                                 .waits_for_user = data_operation_waits_for_user(store, row),
                                  .node = steal(&node.name),
                                  .service = str_copy(row->service),
                                  .kept = str_copy(row->kept),
@@ -76,13 +76,13 @@ void restore_call_describe(struct store *store, const struct offsite_restore *ro
 static void list_restores(struct api_call *c, bool only_backups)
 {
     cleanup_of(restore_list_reply) struct restore_list_reply reply = {0};
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     size_t n;
     volume_operations_list(c->daemon->store, &rows, &n);
     for (size_t i = 0; i < n; i++)
         if (!only_backups || rows[i].origin == ORIGIN_BACKUP)
             restore_call_describe(c->daemon->store, &rows[i], &LIST_ADD(reply.restores));
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
     api_reply(c, &reply);
 }
 
@@ -167,24 +167,24 @@ void api_offsite_cancel(struct api_call *c, const void *request)
                                                                             RESTORE_OP_REMOVE};
     enum offsite_kind kind;
     cleanup_free char *item = backup_search_item(r->name, &kind);
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     size_t n;
     volume_operations_list(c->daemon->store, &rows, &n);
     for (size_t i = 0; i < n && *item; i++) {
-        struct offsite_restore *row = &rows[i];
-        struct change_offsite_restore *to = offsite_restore_is_active(row) ? &active : &failed;
+        struct data_operation *row = &rows[i];
+        struct change_offsite_restore *to = data_operation_is_active(row) ? &active : &failed;
         if (row->phase == RESTORE_DONE ||
             !(str_equal(row->destination, item) || str_equal(row->stack, r->name) ||
               str_equal(row->destination, r->name)))
             continue;
         if (row->origin != ORIGIN_CONVERSION)
             LIST_ADD(to->restores) =
-                (struct offsite_restore){.name = steal(&row->name), .fresh = r->start_empty};
+                (struct data_operation){.name = steal(&row->name), .fresh = r->start_empty};
         else if (store_level(c->daemon->store) >= REPLICATION_AHEAD_LEVEL)
-            LIST_ADD(conversions.restores) = (struct offsite_restore){
+            LIST_ADD(conversions.restores) = (struct data_operation){
                 .origin = ORIGIN_CONVERSION, .destination = steal(&row->destination)};
     }
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
     const struct change_offsite_restore *change = active.restores_n > 0        ? &active
                                                   : conversions.restores_n > 0 ? &conversions
                                                                                : &failed;
@@ -203,7 +203,7 @@ void api_offsite_cancel(struct api_call *c, const void *request)
 struct restoring {
     struct api_call *call;
     struct backup_search search;
-    struct offsite_restore row;
+    struct data_operation row;
     int64_t node_id;
     struct volume_restore_request request;
     /* For a dry run: the state with the restore, and what its node checks. */
@@ -215,7 +215,7 @@ struct restoring {
 static void free_restoring(struct restoring *w)
 {
     backup_search_release(&w->search);
-    record_release(&offsite_restore_type, &w->row);
+    record_release(&data_operation_type, &w->row);
     record_release(&volume_restore_request_type, &w->request);
     record_release(&restore_input_type, &w->work.in);
     if (w->foreseen)
@@ -227,8 +227,8 @@ static void free_restoring(struct restoring *w)
 static void finish(struct restoring *w, struct store *store)
 {
     cleanup_of(restore_list_reply) struct restore_list_reply reply = {0};
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
-    cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, w->row.destination);
+    cleanup_of(data_operation) struct data_operation row = {0};
+    cleanup_free char *name = data_operation_name(OFFSITE_VOLUME, w->row.destination);
     if (w->err.code == 0 && store_find(store, TABLE_OFFSITE_RESTORE, name, &row) < 0)
         err_set(&w->err, ERR_UNKNOWN,
                 "the request was not confirmed, but the restore may have begun: see 'wherry backup "
@@ -253,20 +253,20 @@ static void on_created(void *arg, const struct change_result *result)
 /* Under another name, or after a deploy, another service has to load the dump. */
 static void choose_loader(void *arg, const void *service)
 {
-    struct offsite_restore *row = arg;
+    struct data_operation *row = arg;
     const struct service *s = service;
     if (s->removed || s->spec.backup.dump_n == 0 ||
-        !offsite_restore_is_mounted(row, s->stack, s->name, 0, &s->spec))
+        !data_operation_is_mounted(row, s->stack, s->name, 0, &s->spec))
         return;
     free(row->service);
     row->service = str_printf("%s.%s", s->stack, s->name);
 }
 
-static bool has_loader(struct store *store, const struct offsite_restore *row)
+static bool has_loader(struct store *store, const struct data_operation *row)
 {
     cleanup_of(service) struct service s = {0};
     return store_find(store, TABLE_SERVICE, row->service, &s) == 0 && !s.removed &&
-           offsite_restore_is_mounted(row, s.stack, s.name, 0, &s.spec);
+           data_operation_is_mounted(row, s.stack, s.name, 0, &s.spec);
 }
 
 static void work_check(void *arg)
@@ -286,11 +286,11 @@ static void check_on_node(struct restoring *w)
 {
     struct daemon *d = w->call->daemon;
     struct restore_input *in = &w->work.in;
-    cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, w->row.destination);
+    cleanup_free char *name = data_operation_name(OFFSITE_VOLUME, w->row.destination);
     cleanup_of(node) struct node node = {0};
     cleanup_of(restore_place) struct restore_place place = {0};
     if (w->err.code == 0 && store_find(w->foreseen, TABLE_OFFSITE_RESTORE, name, &in->row) == 0)
-        offsite_restore_place(w->foreseen, &in->row, &place);
+        data_operation_place(w->foreseen, &in->row, &place);
     const bool is_up =
         store_get(d->store, TABLE_NODE, place.node_id, &node) == 0 && node.status == NODE_UP;
     if (is_up && call_goes_on(w->call, node.id, &w->request, FORWARD_MS)) {
@@ -312,7 +312,7 @@ static void done_search(void *arg)
 {
     struct restoring *w = arg;
     struct daemon *d = w->call->daemon;
-    struct offsite_restore *row = &w->row;
+    struct data_operation *row = &w->row;
     if (w->err.code == 0 && (d->stopping || w->call->over))
         err_set(&w->err, ERR_UNAVAILABLE, "the request was canceled");
     if (w->err.code != 0) {
@@ -320,7 +320,7 @@ static void done_search(void *arg)
         return;
     }
     row->target = str_copy(w->search.repository->target.name);
-    offsite_restore_set_snapshot(row, w->search.found);
+    snapshot_selection_apply(row, w->search.found);
     if (w->request.files_only || *row->entry)
         free(steal(&row->service));
     if (*str_or_empty(row->service) && !has_loader(d->store, row))
@@ -347,7 +347,7 @@ static int read_request(struct restoring *w, const struct volume_restore_request
 {
     cleanup_of(node) struct node node = {0};
     enum offsite_kind kind, source_kind;
-    w->row = (struct offsite_restore){
+    w->row = (struct data_operation){
         .kind = OFFSITE_VOLUME,
         .phase = RESTORE_FETCHING,
         .destination = backup_search_item(r->volume, &kind),

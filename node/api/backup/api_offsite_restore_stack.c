@@ -10,10 +10,10 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/api/api.h"
-#include "node/api/backup/restore_api_helpers.h"
-#include "node/api/deploy/stored_project_access.h"
-#include "node/backup/restore/check_stack_restore.h"
-#include "node/backup/restore/plan_stack_data_restores.h"
+#include "node/api/backup/restore_call.h"
+#include "node/api/deploy/stored_files.h"
+#include "node/backup/restore/stack_data.h"
+#include "node/backup/restore/stack_restore_check.h"
 #include "node/backup/state/offsite_state.h"
 #include "node/cluster/call/elsewhere.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
@@ -21,7 +21,7 @@
 #include "node/common/daemon.h"
 #include "node/plan/foresee.h"
 #include "node/security/trust/contents.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
 #include "store/storage/volume_users.h"
 
 enum {
@@ -55,7 +55,7 @@ static void finish(struct restoring *w, struct store *store)
     } else {
         backup_search_describe(&w->search, &reply.backup);
         for (size_t i = 0; i < w->restores.restores_n; i++) {
-            cleanup_of(offsite_restore) struct offsite_restore row = {0};
+            cleanup_of(data_operation) struct data_operation row = {0};
             if (store_find(store, TABLE_OFFSITE_RESTORE, w->restores.restores[i].name, &row) == 0)
                 restore_call_describe(store, &row, &LIST_ADD(reply.restores));
         }
@@ -193,13 +193,13 @@ static int check_volumes_unused(struct restoring *w)
 {
     const struct deploy_request *deploy = &w->copy.deploy;
     for (size_t i = 0; i < deploy->own_volumes_n && w->err.code == 0; i++) {
-        const struct offsite_restore row = {.kind = OFFSITE_VOLUME,
-                                            .destination = deploy->own_volumes[i].name};
+        const struct data_operation row = {.kind = OFFSITE_VOLUME,
+                                           .destination = deploy->own_volumes[i].name};
         struct service *users;
         size_t n;
         volume_users_list(w->call->daemon->store, row.destination, &users, &n);
         for (const struct service *s = users; n > 0 && s < users + n; s++)
-            if (offsite_restore_is_mounted(&row, s->stack, s->name, 0, &s->spec))
+            if (data_operation_is_mounted(&row, s->stack, s->name, 0, &s->spec))
                 err_set_reason(&w->err, ERR_EXISTS, REASON_IN_USE, row.destination,
                                "cannot restore into volume %.100s, which %.40s.%.40s uses: choose "
                                "another stack name with --as",

@@ -12,17 +12,17 @@
 #include "base/reason.h"
 #include "base/time/cron.h"
 #include "node/api/api.h"
-#include "node/api/backup/offsite_target_probe.h"
+#include "node/api/backup/offsite_probe.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 #include "node/security/trust/offsite_keys.h"
-#include "node/security/trust/offsite_target_encryption.h"
+#include "node/security/trust/target_encryption.h"
 #include "store/level.h"
+#include "store/offsite/offsite_gaps.h"
 #include "store/offsite/offsite_items.h"
-#include "store/offsite/storage_not_backed_up.h"
 
 struct setting {
     struct api_call *call;
@@ -118,7 +118,7 @@ static void store_target(struct setting *s)
     s->reply.url = str_copy(s->access.url);
     s->reply.added = !str_equal(s->old.repository_id, s->repository_id);
     s->reply.bytes_cut |= s->reply.settings.host_paths && !s->old.settings.host_paths;
-    offsite_target_seal(key, s->reply.name, &s->access, &change.target.access);
+    target_encryption_seal(key, s->reply.name, &s->access, &change.target.access);
     propose_change_for(c->daemon->member->propose, &c->caller, CHANGE_OFFSITE_SET, &change, NULL,
                        PROPOSE_TIMEOUT_MS, on_stored, s);
     record_release(&sealed_type, &change.target.access);
@@ -362,7 +362,7 @@ static int read_access(struct setting *s, const struct offsite_access *given, st
                        "or change this one with --replace",
                        s->old.name);
     if (!moves && s->old.access.data.len > 0 &&
-        offsite_target_open(s->call->daemon, &s->old, a, err) < 0)
+        target_encryption_open(s->call->daemon, &s->old, a, err) < 0)
         return err->code;
     take_text(&a->url, moves ? given->url : s->old.url);
     take_text(&a->recovery_key, given->recovery_key);

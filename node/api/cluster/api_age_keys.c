@@ -10,7 +10,7 @@
 #include "node/security/trust/contents.h"
 #include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 #include "store/secret/age_key.h"
 #include "store/secret/secret_lookup.h"
 
@@ -40,7 +40,7 @@ void api_age_list(struct api_call *c, const void *request)
     struct content *keys;
     size_t n;
     (void)request;
-    store_age_keys(c->daemon->store, &keys, &n);
+    secret_lookup_age_keys(c->daemon->store, &keys, &n);
     for (size_t i = 0; i < n; i++) {
         bool is_newest = true;
         for (size_t k = i + 1; k < n && is_newest; k++)
@@ -142,7 +142,7 @@ static int refuse_key(struct api_call *c, struct err *err)
 {
     const char *stack = c->caller.token.stacks[0];
     cleanup_free char *source = git_preview_source(c->daemon->store, stack);
-    cleanup_free char *shared = source ? git_previews_name(source) : NULL;
+    cleanup_free char *shared = source ? git_source_previews_name(source) : NULL;
     if (shared)
         return err_set(err, ERR_DENIED,
                        "previews cannot decrypt this sops file: give them their own .env.preview, "
@@ -192,7 +192,7 @@ static int unwrap(struct api_call *c, const struct age_unwrap_request *r, struct
     if (r->keys_n > RECIPIENTS_MAX)
         return err_set(err, ERR_TOOBIG, "the sops file has too many recipients (limit %d)",
                        RECIPIENTS_MAX);
-    store_age_keys(c->daemon->store, &keys, &n);
+    secret_lookup_age_keys(c->daemon->store, &keys, &n);
     int rv = err_set(
         err, n == 0 ? ERR_NOTFOUND : ERR_DENIED,
         "the sops file is not encrypted for this cluster: add the recipient that 'wherry secret "

@@ -5,7 +5,7 @@
  * diagnose.h.
  */
 #include "base/base.h"
-#include "base/legacy_errors.h"
+#include "base/legacy_reason.h"
 #include "base/reason.h"
 #include "cluster/bus/bus.h"
 #include "cluster/pki/authority.h"
@@ -34,22 +34,22 @@
 #include "node/image/local/imagecare.h"
 #include "node/monitor/notify/notify.h"
 #include "node/monitor/status/diagnose.h"
-#include "node/monitor/status/diagnose_disk_quota.h"
+#include "node/monitor/status/diagnose_copies.h"
+#include "node/monitor/status/diagnose_disk_quotas.h"
 #include "node/monitor/status/diagnose_encryption.h"
 #include "node/monitor/status/diagnose_git.h"
-#include "node/monitor/status/diagnose_kernel_lacks_drbd.h"
+#include "node/monitor/status/diagnose_kernel.h"
+#include "node/monitor/status/diagnose_lost.h"
 #include "node/monitor/status/diagnose_offsite.h"
+#include "node/monitor/status/diagnose_owners.h"
 #include "node/monitor/status/diagnose_quotas.h"
-#include "node/monitor/status/diagnose_restore_advice.h"
 #include "node/monitor/status/diagnose_slow_disk.h"
-#include "node/monitor/status/diagnose_tunnels.h"
-#include "node/monitor/status/diagnose_volume_copies.h"
-#include "node/monitor/status/diagnose_volume_owners.h"
-#include "node/network/acme/site_certificates.h"
+#include "node/monitor/status/diagnose_tunnel.h"
+#include "node/network/acme/sites.h"
 #include "node/network/dns/dns.h"
 #include "node/network/ingress/floating_ip.h"
 #include "node/network/ingress/route_report.h"
-#include "node/network/mesh/nat_traversal.h"
+#include "node/network/mesh/routing.h"
 #include "node/network/probe/prober.h"
 #include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
@@ -59,8 +59,8 @@
 #include "node/task/network/netsync.h"
 #include "node/task/standalone/standalone.h"
 #include "node/task/storage/kept_files.h"
-#include "node/task/storage/watch_replaced_mounts.h"
-#include "runtime/container/mounts/hung_mount_probe.h"
+#include "node/task/storage/watch_mounts.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/net/network.h"
 #include "store/storage/cluster_data.h"
 
@@ -504,7 +504,7 @@ static void take_findings(struct health_reply *from, struct health_reply *to)
     for (size_t i = 0; i < from->findings_n; i++) {
         struct health_finding *f = &from->findings[i];
         if (!f->reason)
-            f->reason = str_copy(reason_name(legacy_finding_reason(NULL, f->kind, f->text)));
+            f->reason = str_copy(reason_name(legacy_reason_of_finding(NULL, f->kind, f->text)));
         to->findings[to->findings_n++] = *f;
     }
     free(from->findings);

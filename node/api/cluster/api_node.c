@@ -14,7 +14,7 @@
 #include "node/common/waiters.h"
 #include "node/plan/impact.h"
 #include "node/plan/layer_plan.h"
-#include "scheduler/placement/sleep_reservation.h"
+#include "scheduler/placement/sleep_share.h"
 #include "store/node/node_limit.h"
 
 static const char *role_of(struct daemon *d, int64_t id, bool *ret_votes)

@@ -65,7 +65,7 @@ static void warn_about_case(struct store *store, int64_t node_id, const struct p
         return;
     store_list(store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n; i++) {
-        const char *site = node_site(&nodes[i]);
+        const char *site = node_labels_site(&nodes[i]);
         if (nodes[i].id == node_id || !differs_in_case(site, label->value))
             continue;
         LIST_ADD(reply->warnings) =
@@ -99,7 +99,7 @@ void api_node_label(struct api_call *c, const void *request)
     if (!api_get_node(c, r->name, &before))
         return;
     record_copy(&node_type, &before, &after);
-    if (node_edit_labels(&after, &edit, &err) < 0) {
+    if (node_labels_edit(&after, &edit, &err) < 0) {
         api_fail(c, &err);
         return;
     }

@@ -5,9 +5,9 @@
 #include "base/time/zone.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
+#include "node/monitor/notify/delivery.h"
+#include "node/monitor/notify/notification.h"
 #include "node/monitor/notify/notify.h"
-#include "node/monitor/notify/send_at_most_once.h"
-#include "node/monitor/notify/write_and_send_notification.h"
 #include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 #include "node/security/trust/notifier_encryption.h"
@@ -51,7 +51,7 @@ void api_notify_add(struct api_call *c, const void *request)
         api_fail(c, &err);
         return;
     }
-    notifier_seal(key, row->name, &r->address, &row->address);
+    notifier_encryption_seal(key, row->name, &r->address, &row->address);
     api_propose(c, CHANGE_NOTIFIER_ADD, &change);
 }
 

@@ -6,11 +6,11 @@
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "store/level.h"
-#include "store/quota/cluster_resource_limits.h"
-#include "store/quota/disk_quota_remaining.h"
+#include "store/owner.h"
+#include "store/quota/disk_balance.h"
 #include "store/quota/quota_demand.h"
 #include "store/quota/quota_scope.h"
-#include "store/resource_owner.h"
+#include "store/quota/quota_shares.h"
 #include "store/user.h"
 
 static bool sees_any(const struct caller *caller, const struct stack_quota *quota)
@@ -29,7 +29,7 @@ struct listing {
 static void add_preview(void *arg, const char *stack)
 {
     const struct listing *l = arg;
-    if (!quota_lists(l->quota, stack))
+    if (!quota_scope_lists(l->quota, stack))
         LIST_ADD(l->info->previews) = str_copy(stack);
 }
 
@@ -47,7 +47,7 @@ static void describe(struct api_call *c, const struct stack_quota *quota, struct
     ret->excess = buf_take(&excess);
     for (size_t i = 0; i < quota->stacks_n; i++)
         LIST_ADD(ret->stacks) = str_copy(quota->stacks[i]);
-    quota_each_stack(store, quota, add_preview, &(struct listing){quota, ret});
+    quota_scope_each_stack(store, quota, add_preview, &(struct listing){quota, ret});
     for (size_t i = 0; i < quota->grants_n; i++) {
         cleanup_of(node) struct node node = {0};
         if (store_get(store, TABLE_NODE, quota->grants[i].node_id, &node) < 0 ||
@@ -62,7 +62,7 @@ static void describe(struct api_call *c, const struct stack_quota *quota, struct
 static void describe_disk(struct store *store, const struct disk_balance *balance,
                           struct quota_info *info)
 {
-    cleanup_free char *title = quota_title(info->kind, info->name);
+    cleanup_free char *title = quota_scope_title(info->kind, info->name);
     for (size_t i = 0; i < balance->limits_n; i++)
         if (str_equal(balance->limits[i].title, title))
             info->disk_used_bytes = disk_balance_used(balance, &balance->limits[i]).bytes;
@@ -79,9 +79,9 @@ static void add_default_shares(struct store *store, char *stack, struct quota_li
     cleanup_of(quota_cover) struct quota_cover cover = {0};
     if (store_level(store) < QUOTA_SHARES_LEVEL || !stack_has_tenant(store, stack))
         return;
-    quota_cover_get(store, stack, &cover);
+    quota_scope_cover_get(store, stack, &cover);
     const struct stack_quota quota = {
-        .name = stack, .stacks = &stack, .stacks_n = 1, .limits = quota_default_shares(&cover)};
+        .name = stack, .stacks = &stack, .stacks_n = 1, .limits = quota_shares_default(&cover)};
     LIST_ADD(reply->default_shares) =
         (struct quota_info){.name = str_copy(stack),
                             .limits = quota.limits,

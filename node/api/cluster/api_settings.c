@@ -2,12 +2,12 @@
 /* Verbs about what holds for the cluster as a whole, and that this machine leaves it. */
 #include "base/buf.h"
 #include "node/api/api.h"
-#include "node/api/cluster/network_encryption_check.h"
+#include "node/api/cluster/encryption_check.h"
 #include "node/backup/state/backup_schedule.h"
 #include "node/cluster/join/leave.h"
 #include "node/common/daemon.h"
 #include "node/plan/impact.h"
-#include "scheduler/placement/sleep_reservation.h"
+#include "scheduler/placement/sleep_share.h"
 #include "store/spec/docker_access.h"
 
 void api_cluster_inspect(struct api_call *c, const void *request)

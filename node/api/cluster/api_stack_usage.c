@@ -12,7 +12,7 @@
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "store/level.h"
-#include "store/quota/disk_quota_remaining.h"
+#include "store/quota/disk_balance.h"
 #include "store/quota/quota_demand.h"
 #include "store/quota/quota_scope.h"
 
@@ -95,7 +95,7 @@ static void add_quota(struct survey *s, const struct stack_quota *quota)
         return;
     }
     struct token_sum sum = {s, {.name = str_copy(quota->name), .quota = quota->limits}, true};
-    quota_each_stack(s->call->daemon->store, quota, add_to_token, &sum);
+    quota_scope_each_stack(s->call->daemon->store, quota, add_to_token, &sum);
     if (sum.whole)
         LIST_ADD(s->reply.tokens) = sum.usage;
     else
@@ -226,7 +226,7 @@ static bool exists(struct store *store, const char *name)
 {
     cleanup_of(stack) struct stack stack = {0};
     cleanup_of(quota_cover) struct quota_cover cover = {0};
-    quota_cover_get(store, name, &cover);
+    quota_scope_cover_get(store, name, &cover);
     return cover.quotas_n > 0 || store_find(store, TABLE_STACK, name, &stack) == 0;
 }
 

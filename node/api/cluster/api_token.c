@@ -7,7 +7,7 @@
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
-#include "node/network/mesh/nat_traversal.h"
+#include "node/network/mesh/routing.h"
 #include "store/level.h"
 
 #include <openssl/crypto.h>

@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/api/deploy/api_stack.h"
-#include "node/api/deploy/stored_project_access.h"
+#include "node/api/deploy/stored_files.h"
 #include "node/cluster/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/frontend/session/daemon_state_for_sessions.h"
@@ -14,10 +14,10 @@
 #include "node/frontend/ui/compose_upload.h"
 #include "node/frontend/ui/daemon_state_for_ui.h"
 #include "node/frontend/ui/login_links.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 #include "store/level.h"
 #include "store/network/ui_site.h"
-#include "store/resource_owner.h"
+#include "store/owner.h"
 
 static char *page_url(const struct daemon *d)
 {

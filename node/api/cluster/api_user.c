@@ -7,7 +7,7 @@
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 #include "store/network/ui_site.h"
 #include "store/user.h"
 

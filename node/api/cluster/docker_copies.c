@@ -7,7 +7,7 @@
 #include "node/common/daemon.h"
 #include "node/common/waiters.h"
 #include "node/monitor/status/diagnose.h"
-#include "node/task/storage/storage_watcher.h"
+#include "node/task/storage/storage_watch.h"
 #include "runtime/common/dockerd.h"
 
 #define DOCKER_COPIES_KEY "containers of Docker"
@@ -64,7 +64,7 @@ void docker_copies_start(struct daemon *d)
         .report = keep_reading,
         .release = release_readings,
     };
-    watched_add(d, &kind, DOCKER_COPIES_KEY);
+    storage_watch_add(d, &kind, DOCKER_COPIES_KEY);
 }
 
 /* --- findings --------------------------------------------------------------------------------- */
@@ -125,13 +125,13 @@ static bool poll_reading(void *arg, bool last)
 void docker_copies_diagnose(struct daemon *d, struct health_reply *reply, void (*done)(void *arg),
                             void *arg)
 {
-    struct watched *item = d->stopping ? NULL : watched_find(d, DOCKER_COPIES_KEY);
+    struct watched *item = d->stopping ? NULL : storage_watch_find(d, DOCKER_COPIES_KEY);
     if (!item) {
         done(arg);
         return;
     }
     struct docker_copies *copies = item->data;
     const struct copies_request request = {item, ++copies->wanted, reply, done, arg};
-    watched_check_now(item);
+    storage_watch_check_now(item);
     waiters_add(d->waiters, DOCKER_READ_MS, poll_reading, mem_copy(&request, sizeof(request)));
 }

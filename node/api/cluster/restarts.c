@@ -7,7 +7,7 @@
 #include "node/monitor/status/diagnose.h"
 #include "node/network/ingress/ingress.h"
 #include "runtime/common/stale_code.h"
-#include "runtime/net/wireguard/userspace.h"
+#include "runtime/net/wireguard/wg_userspace.h"
 
 #include <unistd.h>
 

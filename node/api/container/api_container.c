@@ -3,7 +3,7 @@
  * (cluster/api/api_container.h). Files, images and checkpoints of containers:
  * api_container_files.c. */
 #include "base/base.h"
-#include "base/container/signals.h"
+#include "base/container/container_signal.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
@@ -39,7 +39,7 @@ static bool is_stopped_sleeper(struct runtime *rt, const char *id)
 {
     struct container_state state;
     return container_state(rt, id, &state, NULL) == 0 && state.status != CONTAINER_RUNNING &&
-           container_has_stop_note(rt, id, state.run, NULL);
+           idle_sleep_has_stop_note(rt, id, state.run, NULL);
 }
 
 /* Reading from a sleeper does not start it. If that is why @err came, say so. */
@@ -295,7 +295,7 @@ void api_container_top(struct api_call *c, const void *request)
 static int start_if_sleeping(struct container_work *w)
 {
     return is_stopped_sleeper(w->runtime, w->target.id)
-               ? container_use(w->runtime, w->target.id, &w->err)
+               ? idle_sleep_use(w->runtime, w->target.id, &w->err)
                : 0;
 }
 

@@ -2,10 +2,10 @@
 /* API methods about containers that belong to no stack (cluster/api/api_standalone.h); what they do
  * is in standalone.c. */
 #include "base/mem.h"
-#include "node/api/container/api_docker_run.h"
+#include "node/api/container/docker_run.h"
 #include "node/common/daemon.h"
 #include "node/frontend/session/container_target.h"
-#include "node/security/auth/vm_isolation_rules.h"
+#include "node/security/auth/isolation.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/docker_socket.h"
 #include "node/task/reconcile.h"

@@ -8,7 +8,7 @@
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/image/builds/build_job.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 
 struct canceling {
     struct api_call *call;

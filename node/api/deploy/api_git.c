@@ -11,15 +11,15 @@
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
-#include "node/monitor/status/describe_git_sources.h"
+#include "node/monitor/status/git_describe.h"
 #include "node/plan/stack_comparison.h"
 #include "node/security/auth/git_rights.h"
 #include "node/security/trust/git_credentials.h"
 #include "store/audit_trail.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 #include "store/level.h"
 #include "store/network/ui_site.h"
-#include "store/resource_owner.h"
+#include "store/owner.h"
 
 #include <sys/param.h>
 
@@ -198,7 +198,7 @@ static int keep_credentials(struct setting *s, enum git_transport transport, con
     cleanup_free char *old_host = NULL;
     enum git_transport old_transport;
     if (git_credentials_open(s->call->daemon, &s->old, &s->credentials, err) < 0 ||
-        git_url_parse(s->old.settings.url, &old_transport, &old_host, err) < 0)
+        git_source_parse_url(s->old.settings.url, &old_transport, &old_host, err) < 0)
         return err->code;
     bool same_server = transport == old_transport && str_equal(host, old_host);
     bool may_reuse = is_admin(&s->call->caller) || row->owner_id == s->old.owner_id;
@@ -287,8 +287,8 @@ static int prepare(struct setting *s, const struct git_set_request *r, bool add,
         return no_such_source(row->name, err);
     s->change.expected_revision = s->old.revision;
     row->safe_defaults = add && store_level(d->store) >= GIT_SAFE_DEFAULTS_LEVEL;
-    if (git_settings_check(&row->settings, err) < 0 ||
-        git_url_parse(row->settings.url, &transport, &host, err) < 0 ||
+    if (git_source_check_settings(&row->settings, err) < 0 ||
+        git_source_parse_url(row->settings.url, &transport, &host, err) < 0 ||
         choose_owner(s, str_or_empty(r->run_as), err) < 0 ||
         (add ? share_credentials(s, err) : keep_credentials(s, transport, host, err)) < 0 ||
         set_login(s, r, transport, err) < 0)

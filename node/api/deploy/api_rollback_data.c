@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stack.rollback_data: begin a rollback with data (store/deploy/data_rollback.h). */
 #include "base/base.h"
-#include "node/api/backup/restore_api_helpers.h"
+#include "node/api/backup/restore_call.h"
 #include "node/api/deploy/deploy_checks.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
@@ -11,13 +11,13 @@
 static void reply_restores(struct api_call *c, const struct change_result *result)
 {
     cleanup_of(restore_list_reply) struct restore_list_reply reply = {0};
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     size_t n;
     store_list(c->daemon->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++)
         if (rows[i].created_index == result->index)
             restore_call_describe(c->daemon->store, &rows[i], &LIST_ADD(reply.restores));
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
     if (result->err.code != 0)
         api_fail(c, &result->err);
     else if (reply.restores_n == 0)

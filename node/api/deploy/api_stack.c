@@ -6,13 +6,13 @@
 #include "base/reason.h"
 #include "node/api/deploy/backup_checks.h"
 #include "node/api/deploy/deploy_checks.h"
-#include "node/api/deploy/docker_socket_access.h"
-#include "node/api/deploy/stored_project_access.h"
+#include "node/api/deploy/socket_access.h"
+#include "node/api/deploy/stored_files.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
-#include "node/plan/describe_idle_sleep.h"
 #include "node/plan/prune.h"
+#include "node/plan/sleep_plan.h"
 #include "store/deploy/deploy_history.h"
 
 bool api_stack_find(struct api_call *c, const char *name, struct stack *ret)
@@ -164,7 +164,7 @@ static size_t count_records(const struct deploying *w)
     return history.n;
 }
 
-/* See store/apply/quota/old_versions.h. */
+/* See store/apply/quota/quota_gate.c. */
 static void warn_of_lost_history(struct deploying *w)
 {
     if (count_records(w) < w->records_n)

@@ -4,7 +4,7 @@
 #include "base/reason.h"
 #include "base/time/clock.h"
 #include "node/api/deploy/api_stack.h"
-#include "node/api/deploy/stored_project_access.h"
+#include "node/api/deploy/stored_files.h"
 #include "node/common/daemon.h"
 #include "node/plan/deploy_diff.h"
 #include "store/deploy/deploy_history.h"

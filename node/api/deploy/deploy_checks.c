@@ -2,34 +2,32 @@
 #include "node/api/deploy/deploy_checks.h"
 
 #include "base/base.h"
+#include "base/container/vm_options.h"
+#include "base/list.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
+#include "cluster/api/api.h"
+#include "node/api/deploy/address_limit.h"
 #include "node/api/deploy/backup_checks.h"
-#include "node/api/deploy/bind_volume_placement.h"
+#include "node/api/deploy/bind_homes.h"
 #include "node/api/deploy/compose_conflict.h"
-#include "node/api/deploy/container_trial.h"
-#include "node/api/deploy/docker_socket_access.h"
-#include "node/api/deploy/drop_namespace_sharing.h"
 #include "node/api/deploy/history_checks.h"
 #include "node/api/deploy/image_survey.h"
-#include "node/api/deploy/ipv6_port_warning.h"
-#include "node/api/deploy/join_named_network.h"
-#include "node/api/deploy/macvlan_default_network.h"
-#include "node/api/deploy/network_count_limit.h"
-#include "node/api/deploy/network_mode_container.h"
 #include "node/api/deploy/portcheck.h"
+#include "node/api/deploy/socket_access.h"
 #include "node/api/deploy/storage_survey.h"
 #include "node/api/deploy/subnet_check.h"
-#include "node/api/deploy/subnet_route_check.h"
+#include "node/api/deploy/subnet_routes.h"
 #include "node/cluster/member/feature_level.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/common/stalls.h"
-#include "node/network/acme/site_certificates.h"
+#include "node/network/acme/sites.h"
 #include "node/network/ingress/route_report.h"
-#include "node/plan/backup_coverage.h"
-#include "node/plan/dangerous_changes.h"
-#include "node/plan/deploy_has_changes.h"
+#include "node/plan/backup_plan.h"
+#include "node/plan/copies_check.h"
+#include "node/plan/dangers.h"
+#include "node/plan/deploy_news.h"
 #include "node/plan/foresee.h"
 #include "node/plan/legacy_defaults.h"
 #include "node/plan/pins.h"
@@ -38,20 +36,330 @@
 #include "node/plan/safe_defaults.h"
 #include "node/plan/setting_changes.h"
 #include "node/plan/speccheck.h"
-#include "node/plan/stable_list_order.h"
+#include "node/plan/stable_order.h"
 #include "node/plan/stackplan.h"
-#include "node/plan/volume_copies_check.h"
 #include "node/security/auth/address_rights.h"
-#include "node/security/auth/cluster_network_rights.h"
+#include "node/security/auth/cluster_network.h"
 #include "node/security/auth/egress_rights.h"
+#include "node/security/auth/isolation.h"
 #include "node/security/auth/name_rights.h"
+#include "node/security/auth/rights.h"
+#include "node/security/auth/shared_access.h"
 #include "node/security/auth/stack_access.h"
-#include "node/security/auth/takeover_risks.h"
-#include "node/security/auth/vm_isolation_rules.h"
-#include "node/security/trust/keep_stored_secret_values.h"
+#include "node/security/trust/kept_secrets.h"
+#include "node/task/agent/task_container.h"
+#include "runtime/bundle/container_check.h"
+#include "store/git/git_stack.h"
 #include "store/level.h"
 #include "store/network/task_network.h"
+#include "store/owner.h"
+#include "store/spec/pre_start.h"
 #include "store/spec/privilege.h"
+#include "store/store.h"
+
+static bool is_kept_apart(struct store *store, const char *stack)
+{
+    cleanup_free char *source = git_preview_source(store, stack);
+    return source || stack_has_tenant(store, stack);
+}
+
+/* The stack whose network @stack gets for @declared, as a new string; else NULL. */
+static char *find_host_stack(struct store *store, const char *stack,
+                             const struct deploy_network *declared)
+{
+    cleanup_of(network) struct network network = {0};
+    cleanup_of(stack) struct stack owner = {0};
+    /* A network whose stack is gone goes to the next one that declares it. */
+    if (!declared->full ||
+        store_find(store, TABLE_NETWORK, str_or_empty(declared->name), &network) < 0 ||
+        store_get(store, TABLE_STACK, network.stack_id, &owner) < 0 || str_equal(owner.name, stack))
+        return NULL;
+    if ((declared->internal && !network.internal) || declared->lan.on != network.lan.on ||
+        is_kept_apart(store, stack) || is_kept_apart(store, owner.name))
+        return NULL;
+    return steal(&owner.name);
+}
+
+/* Remove from @request the declarations of networks that the stack joins in this way, and add a
+ * warning to @reply for each.
+ *
+ * The deploy then treats the network as external, so the usual rules decide who may join. The
+ * declaration is kept, and the deploy is later refused, if the existing network is less isolated
+ * than the declaration asks for. It is also kept if either stack belongs to a tenant (a user who is
+ * limited to certain stacks) or is the preview of a git branch: such stacks share a network only
+ * when a file says "external". */
+static void declared_network_join(struct store *store, struct deploy_request *request,
+                                  struct deploy_reply *reply)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < request->own_networks_n; i++) {
+        struct deploy_network *declared = &request->own_networks[i];
+        cleanup_free char *owner = find_host_stack(store, str_or_empty(request->name), declared);
+        if (!owner) {
+            request->own_networks[kept++] = *declared;
+            continue;
+        }
+        LIST_ADD(reply->warnings) =
+            str_printf("network %s belongs to stack %s, and is joined with the settings that it "
+                       "has there; declare it external if that is what you want",
+                       declared->name, owner);
+        record_release(&deploy_network_type, declared);
+    }
+    request->own_networks_n = kept;
+}
+
+static const struct deploy_network *find_defined(const struct deploy_request *request,
+                                                 const char *name)
+{
+    for (size_t i = 0; i < request->own_networks_n; i++) {
+        cleanup_free char *full =
+            address_rights_network_name(str_or_empty(request->name), &request->own_networks[i]);
+        if (str_equal(full, name))
+            return &request->own_networks[i];
+    }
+    return NULL;
+}
+
+static bool is_only_in_macvlans(struct store *store, const struct deploy_request *request,
+                                const struct spec *spec)
+{
+    for (size_t i = 0; i < spec->networks_n; i++) {
+        cleanup_free char *name =
+            attachment_network(str_or_empty(request->name), &spec->networks[i]);
+        cleanup_of(network) struct network network = {0};
+        const struct deploy_network *defined = find_defined(request, name);
+        if (defined ? !defined->lan.on
+                    : store_find(store, TABLE_NETWORK, name, &network) < 0 || !network.lan.on)
+            return false;
+    }
+    return spec->networks_n > 0;
+}
+
+/* One that exists is not defined again: that would reset what another deploy said of it. */
+static void define(struct store *store, struct deploy_request *request)
+{
+    cleanup_free char *name = str_printf("%s_default", str_or_empty(request->name));
+    cleanup_of(network) struct network network = {0};
+    for (size_t i = 0; i < request->networks_n; i++)
+        if (str_equal(request->networks[i], "default"))
+            return;
+    if (!find_defined(request, name) && store_find(store, TABLE_NETWORK, name, &network) < 0)
+        LIST_ADD(request->networks) = str_copy("default");
+}
+
+/* Attach each service of @request that is only in macvlan networks to the network "default". If
+ * necessary, add the creation of "default" to @request.
+ *
+ * The Compose reader adds the default network if the file itself declares the macvlan networks. It
+ * cannot do so for external networks, because only a node knows their driver. */
+static void default_network_add(struct store *store, struct deploy_request *request)
+{
+    for (size_t i = 0; i < request->services_n; i++) {
+        struct spec *spec = &request->services[i].spec;
+        if (!is_only_in_macvlans(store, request, spec))
+            continue;
+        LIST_ADD(spec->networks) = (struct attachment){.network = str_copy("default")};
+        define(store, request);
+    }
+}
+
+static const char *why_unusable(const struct spec *host, const struct spec *spec)
+{
+    return *str_or_empty(host->network_of)      ? "itself shares another container's network"
+           : host->options.network_host         ? "uses the host network; use network_mode: host"
+           : vm_options_are_set(&host->options) ? "runs in a virtual machine"
+           : mode_is_job(host->mode)            ? "is a job"
+           : host->mode != spec->mode           ? "and this service must both be global, or neither"
+                                                : NULL;
+}
+
+static int resolve(const struct service *services, size_t n, const struct caller *caller,
+                   const char *stack, struct spec *spec, struct err *err)
+{
+    const char *name = str_or_empty(spec->network_of);
+    const struct service *host = NULL;
+    for (size_t i = 0; i < n; i++) {
+        const struct service *s = &services[i];
+        const char *its = spec_is_standalone(&s->spec) ? s->spec.solo.name : s->spec.container_name;
+        if (s->removed || !*name || !str_equal(its, name) || str_equal(s->stack, stack) ||
+            !caller_sees(caller, s->stack))
+            continue;
+        if (host)
+            return err_set(err, ERR_INVALID,
+                           "network_mode is ambiguous: stacks %.40s and %.40s both have a "
+                           "container named %.40s; rename one",
+                           host->stack, s->stack, name);
+        host = s;
+    }
+    if (!host)
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, name,
+                              "no such container: %.40s; first deploy the service that has this "
+                              "container_name",
+                              name);
+    const char *why = why_unusable(&host->spec, spec);
+    if (why)
+        return err_set(err, ERR_INVALID, "container %.40s %s", name, why);
+    free(spec->network_of);
+    free(spec->network_stack);
+    spec->network_of = str_copy(host->name);
+    spec->network_stack = str_copy(host->stack);
+    return 0;
+}
+
+/* Resolve each "container:NAME" in @request that has not been looked up yet (and so is marked with
+ * SPEC_ANY_STACK): find the container NAME in the other stacks that @caller may see, and write its
+ * stack and service into the spec. Fails with ERR_NOTFOUND if there is no such container, and with
+ * ERR_INVALID if there are several or if the container's network cannot be shared. */
+static int network_container_resolve(struct store *store, const struct caller *caller,
+                                     struct deploy_request *request, struct err *err)
+{
+    struct service *services = NULL;
+    size_t n = 0;
+    int rv = 0;
+    for (size_t i = 0; i < request->services_n && rv == 0; i++) {
+        struct deploy_spec *service = &request->services[i];
+        if (!str_equal(service->spec.network_stack, SPEC_ANY_STACK))
+            continue;
+        if (!services)
+            store_list(store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
+        if (resolve(services, n, caller, request->name, &service->spec, err) < 0)
+            rv = err_wrap(err, "service %.63s: network_mode", str_or_empty(service->name));
+    }
+    record_free_list(&service_type, services, n);
+    return rv;
+}
+
+enum {
+    JOINED_LEVEL = 10,
+};
+
+/* Remove the sharing of PID and IPC namespaces from @request in two cases: if some node is too old
+ * to support it (store/level.h), or if @caller has only the deployer role and the two services do
+ * not also share a network namespace. Returns a warning that the caller frees, or NULL if nothing
+ * changed.
+ *
+ * Release 0.9.0 deployed Compose files with these keys and ignored the keys, so such files must not
+ * be refused now. */
+static char *joined_namespaces_leave_out(struct store *store, const struct caller *caller,
+                                         struct deploy_request *request)
+{
+    const bool too_old = store_level(store) < JOINED_LEVEL;
+    cleanup_buf struct buf names = BUF_INIT;
+    for (size_t i = 0; i < request->services_n; i++) {
+        struct spec *spec = &request->services[i].spec;
+        const bool joins = *str_or_empty(spec->pid_of) || *str_or_empty(spec->ipc_of);
+        if (!joins || !(too_old || (caller_is_deployer(caller) && *str_or_empty(spec->partner))))
+            continue;
+        free(steal(&spec->partner));
+        free(steal(&spec->pid_of));
+        free(steal(&spec->ipc_of));
+        buf_printf(&names, "%s%s", names.len ? ", " : "", str_or_empty(request->services[i].name));
+    }
+    if (names.len == 0)
+        return NULL;
+    return str_printf("%s: 'pid' and 'ipc' are ignored: joining another service requires %s",
+                      names.data, too_old ? "version 0.10 on all nodes" : "the admin role");
+}
+
+/* NULL if there is none. The caller frees it. */
+static char *node_with_only_ipv6(struct store *store)
+{
+    struct node *nodes;
+    size_t n;
+    char *name = NULL;
+    store_list(store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
+    for (size_t i = 0; i < n && !name; i++)
+        if (!nodes[i].witness && *str_or_empty(nodes[i].address) == '[')
+            name = str_copy(nodes[i].name);
+    record_free_list(&node_type, nodes, n);
+    return name;
+}
+
+static bool has_ipv6(struct store *store, const struct deploy_request *request,
+                     const struct attachment *attachment)
+{
+    cleanup_free char *name = attachment_network(str_or_empty(request->name), attachment);
+    cleanup_of(network) struct network row = {0};
+    for (size_t i = 0; i < request->own_networks_n; i++) {
+        const struct deploy_network *defined = &request->own_networks[i];
+        cleanup_free char *full = address_rights_network_name(str_or_empty(request->name), defined);
+        if (str_equal(full, name))
+            return defined->ipv6;
+    }
+    return store_find(store, TABLE_NETWORK, name, &row) == 0 && *str_or_empty(row.prefix6);
+}
+
+/* If the cluster has a node with only IPv6, add a warning to @reply for each service of @request
+ * that publishes ports and is in no network with IPv6. */
+static void ipv6_note_warn(struct store *store, const struct deploy_request *request,
+                           struct deploy_reply *reply)
+{
+    cleanup_free char *node = node_with_only_ipv6(store);
+    for (size_t i = 0; node && i < request->services_n; i++) {
+        const struct spec *spec = &request->services[i].spec;
+        bool is_fine = spec->ports_n == 0 || spec->networks_n == 0;
+        for (size_t k = 0; k < spec->networks_n && !is_fine; k++)
+            is_fine = has_ipv6(store, request, &spec->networks[k]);
+        if (!is_fine)
+            LIST_ADD(reply->warnings) =
+                str_printf("the ports of %s.%s cannot be reached on node %s, which has only IPv6: "
+                           "set 'enable_ipv6: true' on one of the service's networks",
+                           str_or_empty(request->name), request->services[i].name, node);
+    }
+}
+
+static int try_container(const struct spec *spec, int64_t step, struct err *err)
+{
+    char path[] = "/t1";
+    const bool is_named_later = spec->templates || spec->stateful.on;
+    const size_t files_n = spec->configs_n + spec->secrets_n;
+    cleanup_free char **paths = mem_alloc(files_n + spec->mounts_n + 1, sizeof(*paths));
+    cleanup_of(container_spec) struct container_spec container = {0};
+    for (size_t i = 0; i < files_n; i++)
+        paths[i] = path;
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (spec->mounts[i].kind != MOUNT_BIND || *str_or_empty(spec->mounts[i].source) != '/')
+            paths[files_n + i] = path;
+    task_container(&(struct container_of){.spec = spec,
+                                          .id = "t2",
+                                          .image = "image",
+                                          .hostname = is_named_later ? NULL : spec->hostname,
+                                          .netns = path,
+                                          .partner_task = 1,
+                                          .file_sources = paths,
+                                          .mount_sources = paths + files_n,
+                                          .step = step},
+                   &container);
+    return container_check(&container, err);
+}
+
+static int try_service(const struct spec *spec, struct err *err)
+{
+    if (try_container(spec, 0, err) < 0)
+        return err->code;
+    for (int64_t step = 1; step <= (int64_t)spec->pre_start_n; step++) {
+        cleanup_of(spec) struct spec whole = {0};
+        pre_start_spec(spec, step, &whole);
+        if (try_container(&whole, step, err) < 0)
+            return err_wrap(err, "init container %" PRId64, step);
+    }
+    return 0;
+}
+
+/* Fail with ERR_INVALID, and name the service, if a container or init container of @request could
+ * not be created. @request must have passed speccheck().
+ *
+ * It describes each container as the agent does, with stand-ins for what depends on the node, and
+ * gives that to the runtime's own check. Applying a change does not do this, because stored changes
+ * must apply as they always did. */
+static int container_trial_run(const struct deploy_request *request, struct err *err)
+{
+    for (size_t i = 0; i < request->services_n; i++)
+        if (try_service(&request->services[i].spec, err) < 0)
+            return err_wrap(err, "service %.63s.%.63s", str_or_empty(request->name),
+                            str_or_empty(request->services[i].name));
+    return 0;
+}
 
 struct change_stack_deploy deploying_change(const struct deploying *w, struct store *store)
 {
@@ -303,8 +611,9 @@ static int keep_old_behaviour(struct deploying *w, struct err *err)
     drop_macs(store_of(w), &w->request, &w->reply);
     drop_interface_names(store_of(w), &w->request, &w->reply);
     safe_defaults_apply(store_of(w), &w->request);
+    legacy_defaults_fit_level(store_of(w), &w->request);
     stable_order(store_of(w), &w->request);
-    kept_behaviour_apply(store_of(w), &w->request, &w->reply);
+    legacy_defaults_apply(store_of(w), &w->request, &w->reply);
     copies_check_warn_of_kept(store_of(w), &w->request, &w->reply);
     return 0;
 }

@@ -11,8 +11,8 @@
 #define WHERRY_NODE_API_DEPLOY_DEPLOY_CHECKS_H
 
 #include "node/api/api.h"
-#include "node/api/deploy/host_path_survey.h"
-#include "node/plan/node_facts_for_plan.h"
+#include "node/api/deploy/path_survey.h"
+#include "node/plan/plan_facts.h"
 #include "node/security/trust/contents.h"
 #include "store/deploy/rollback.h"
 

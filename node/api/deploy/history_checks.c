@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "node/plan/dangerous_changes.h"
+#include "node/plan/dangers.h"
 #include "store/deploy/deploy_history.h"
 
 static const char *author_of(const struct deploy_record *record)

@@ -6,8 +6,8 @@
 #include "base/time/clock.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/plan/node_facts_for_plan.h"
 #include "node/plan/pins.h"
+#include "node/plan/plan_facts.h"
 #include "node/plan/stack_comparison.h"
 #include "runtime/image/image_newer.h"
 

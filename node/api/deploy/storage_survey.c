@@ -16,9 +16,9 @@
 #include "node/task/storage/watch_layers.h"
 #include "runtime/drbd/drbd.h"
 #include "runtime/image/image.h"
+#include "runtime/volume/files_merge.h"
+#include "runtime/volume/files_sync.h"
 #include "runtime/volume/layer_data.h"
-#include "runtime/volume/project_files_merge.h"
-#include "runtime/volume/project_files_sync.h"
 #include "runtime/volume/volume.h"
 #include "store/replication/replication.h"
 #include "store/task/task_layer.h"
@@ -95,7 +95,7 @@ static void survey_directory(struct runtime *rt, const char *name, struct survey
     for (size_t i = 0; i < deployed.n; i++)
         bytes += deployed.entries[i].size;
     if (fd >= 0 && deployed.n <= ENTRIES_MAX && bytes <= COMPARED_BYTES_MAX &&
-        files_has_only(fd, &deployed))
+        files_merge_has_only(fd, &deployed))
         LIST_ADD(reply->unchanged) = str_copy(name);
 }
 

@@ -8,7 +8,7 @@
 #define WHERRY_NODE_API_DEPLOY_STORAGE_SURVEY_H
 
 #include "cluster/api/api.h"
-#include "node/plan/node_facts_for_plan.h"
+#include "node/plan/plan_facts.h"
 
 struct daemon;
 

@@ -6,7 +6,7 @@
 #include "node/cluster/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/network/acme/site_certificates.h"
+#include "node/network/acme/sites.h"
 #include "node/network/ingress/ingress.h"
 #include "node/network/ingress/route_report.h"
 #include "node/network/ingress/routes.h"
@@ -48,7 +48,7 @@ static bool has_serving_task(struct daemon *d, const struct route_share *share)
     for (size_t i = 0; i < share->tasks_n && !found; i++) {
         cleanup_of(task) struct task task = {0};
         found = store_get(d->store, TABLE_TASK, share->tasks[i].id, &task) == 0 &&
-                task_works(&task) && task_may_serve(&task);
+                task_works(&task) && task_serving_is_possible(&task);
     }
     return found;
 }

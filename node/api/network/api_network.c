@@ -4,7 +4,7 @@
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/api/deploy/subnet_check.h"
-#include "node/api/deploy/subnet_route_check.h"
+#include "node/api/deploy/subnet_routes.h"
 #include "node/cluster/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/network/dns/records.h"

@@ -4,16 +4,16 @@
 #include "base/reason.h"
 #include "cluster/bus/bus.h"
 #include "node/api/api.h"
-#include "node/api/network/network_check_advice.h"
+#include "node/api/network/link_advice.h"
 #include "node/cluster/call/elsewhere.h"
-#include "node/cluster/peers/node_display_name.h"
+#include "node/cluster/peers/node_label.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/network/mesh/mesh.h"
-#include "node/network/mesh/nat_traversal.h"
+#include "node/network/mesh/routing.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netsync.h"
-#include "runtime/net/node_path_measure.h"
+#include "runtime/net/netcheck.h"
 
 struct check_job {
     struct api_call *call;
@@ -45,7 +45,7 @@ static void on_measured(void *arg)
     if (job->err.code != 0) {
         api_fail(job->call, &job->err);
     } else {
-        link_advise(reply, job->wireguard_port);
+        link_advice_write(reply, job->wireguard_port);
         api_reply(job->call, reply);
     }
     record_release(&network_check_type, reply);

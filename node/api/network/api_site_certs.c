@@ -10,8 +10,8 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/network/acme/acme.h"
-#include "node/network/acme/settings.h"
-#include "node/network/acme/site_certificates.h"
+#include "node/network/acme/acme_settings.h"
+#include "node/network/acme/sites.h"
 #include "node/network/acme/wanted_certs.h"
 #include "node/network/ingress/floating_ip.h"
 #include "runtime/net/floating_address.h"
@@ -78,8 +78,8 @@ void api_issuer_set(struct api_call *c, const void *request)
     struct err err;
     int rv = open_or_make(c->daemon, &keys, &err);
     for (size_t i = 0; i < r->settings_n && rv == 0; i++)
-        rv = acme_setting_put(&keys, str_or_empty(r->settings[i].key),
-                              str_or_empty(r->settings[i].value), &err);
+        rv = acme_settings_put(&keys, str_or_empty(r->settings[i].key),
+                               str_or_empty(r->settings[i].value), &err);
     if (rv == 0)
         rv = acme_settings_check(&keys, &err);
     if (rv == 0)
@@ -109,7 +109,7 @@ void api_issuer_key(struct api_call *c, const void *request)
         api_fail(c, &err);
         return;
     }
-    cleanup_of(site_key_reply) struct site_key_reply reply = {.key = site_key_text(&keys)};
+    cleanup_of(site_key_reply) struct site_key_reply reply = {.key = site_keys_text(&keys)};
     api_reply(c, &reply);
     explicit_bzero(reply.key, strlen(reply.key));
 }

@@ -7,7 +7,7 @@
 #include "node/api/deploy/storage_survey.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/plan/dangerous_changes.h"
+#include "node/plan/dangers.h"
 #include "node/plan/foresee.h"
 #include "node/plan/layer_plan.h"
 #include "node/plan/storage_changes.h"

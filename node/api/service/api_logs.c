@@ -14,7 +14,7 @@
 #include "node/security/auth/visible_rows.h"
 #include "node/task/history/task_history.h"
 #include "runtime/container/inspect/log.h"
-#include "store/task/task_outdated.h"
+#include "store/task/task_standing.h"
 
 enum {
     LOG_CHUNK_MAX = 256 << 10,

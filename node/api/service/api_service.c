@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Verbs that show services and tasks, with the reason for whatever waits. */
 #include "base/base.h"
-#include "base/legacy_errors.h"
+#include "base/legacy_reason.h"
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/cluster/leader/leader.h"
 #include "node/common/daemon.h"
-#include "node/monitor/status/describe_git_sources.h"
 #include "node/monitor/status/diagnose.h"
-#include "node/monitor/status/diagnose_jobs.h"
-#include "node/monitor/status/diagnose_restore_advice.h"
+#include "node/monitor/status/diagnose_job.h"
+#include "node/monitor/status/diagnose_lost.h"
 #include "node/monitor/status/diagnose_rollout.h"
+#include "node/monitor/status/git_describe.h"
 #include "node/monitor/status/task_condition.h"
 #include "node/task/sleep/sleep_status.h"
 #include "scheduler/placement/filter.h"
-#include "store/storage/locate_task_data.h"
+#include "store/storage/datasets.h"
 #include "store/task/run_once.h"
-#include "store/task/task_outdated.h"
+#include "store/task/task_standing.h"
 #include "store/task/task_summary.h"
 
 /* The whole picture: rows, and what the scheduler says of the slots that have no task. Any member
@@ -130,7 +130,7 @@ static void count_tasks(const struct picture *p, const struct service *s, struct
         bool down = is_down(p, t->node_id);
         if (down && s->spec.mode == MODE_GLOBAL)
             continue; /* none is asked for there now */
-        bool current = run || !task_is_outdated(s, t);
+        bool current = run || !task_standing_is_outdated(s, t);
         bool healthy = !down && task_is_healthy(t);
         info->running += !down && t->state == TASK_RUNNING;
         info->healthy += healthy;
@@ -397,7 +397,7 @@ static const char *message_of(const struct task *t, const struct node *node)
 static int reason_of(const struct task *t, const struct node *node)
 {
     if (!node || node->status == NODE_UP || task_is_terminal(t->state))
-        return legacy_task_reason(t->reason, t->message);
+        return legacy_reason_of_task(t->reason, t->message);
     return REASON_NODE_DOWN;
 }
 

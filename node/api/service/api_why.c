@@ -5,30 +5,30 @@
  * It looks at the state and asks the scheduler, as the leader does; nothing is kept for it.
  */
 #include "base/base.h"
-#include "base/legacy_errors.h"
+#include "base/legacy_reason.h"
 #include "base/reason.h"
 #include "base/text/plural.h"
 #include "node/api/api.h"
 #include "node/api/service/api_autoscale.h"
-#include "node/api/service/blocked_egress_report.h"
+#include "node/api/service/egress_why.h"
 #include "node/cluster/leader/leader.h"
 #include "node/common/daemon.h"
 #include "node/monitor/status/diagnose.h"
-#include "node/monitor/status/diagnose_disk_quota.h"
-#include "node/monitor/status/diagnose_jobs.h"
+#include "node/monitor/status/diagnose_copies.h"
+#include "node/monitor/status/diagnose_disk_quotas.h"
+#include "node/monitor/status/diagnose_job.h"
+#include "node/monitor/status/diagnose_lost.h"
 #include "node/monitor/status/diagnose_quotas.h"
-#include "node/monitor/status/diagnose_restore_advice.h"
 #include "node/monitor/status/diagnose_rollout.h"
-#include "node/monitor/status/diagnose_volume_copies.h"
 #include "node/monitor/status/task_condition.h"
 #include "node/network/ingress/route_report.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netpath.h"
 #include "node/task/network/netsync.h"
-#include "node/task/sleep/explain_sleep.h"
 #include "node/task/sleep/sleep_status.h"
+#include "node/task/sleep/sleep_text.h"
 #include "scheduler/explain/why.h"
-#include "store/task/task_outdated.h"
+#include "store/task/task_standing.h"
 #include "store/task/task_summary.h"
 
 enum {
@@ -222,7 +222,7 @@ static int reason_of(const struct task *t, const struct node *node)
         return REASON_NODE_DOWN;
     if (t->desired == DESIRED_END)
         return REASON_STOPPING;
-    int reason = legacy_task_reason(t->reason, t->message);
+    int reason = legacy_reason_of_task(t->reason, t->message);
     if (reason != REASON_NONE)
         return reason;
     if (t->health == HEALTH_UNHEALTHY)
@@ -261,7 +261,7 @@ static void look_at_sleep(struct asking *a, const struct service *s, const struc
     static const struct sleep_entry paused = {.state = SHOWN_AWAKE, .cause = AWAKE_IN_USE};
     const bool is_paused = reason_parse(t->reason) == REASON_STOPPED;
     const struct sleep_text text =
-        sleep_describe(&s->spec.sleep, is_paused ? &paused : sleep_status_find(a->daemon, t));
+        sleep_text_of(&s->spec.sleep, is_paused ? &paused : sleep_status_find(a->daemon, t));
     add(a, title_of(s, t->slot), node->name, text.state, text.reason, text.cause, text.advice);
 }
 

@@ -5,9 +5,9 @@
 #include "node/cluster/leader/leader.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/task/storage/host_path_check.h"
+#include "node/task/storage/path_check.h"
 #include "store/level.h"
-#include "store/storage/changed_project_file.h"
+#include "store/storage/written_file.h"
 
 enum {
     CHECK_PATHS_MAX = 4096,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* slot.list and slot.act: the slot volumes of services (store/storage/replica_volume_location.h).
+/* slot.list and slot.act: the slot volumes of services (store/storage/slot_data.h).
  */
 #include "base/base.h"
 #include "base/reason.h"
@@ -11,7 +11,7 @@
 #include "node/common/job_pools.h"
 #include "runtime/volume/volume.h"
 #include "store/level.h"
-#include "store/storage/locate_task_data.h"
+#include "store/storage/datasets.h"
 
 #include <unistd.h>
 

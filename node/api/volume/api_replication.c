@@ -9,7 +9,7 @@
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/plan/volume_copies_check.h"
+#include "node/plan/copies_check.h"
 #include "node/task/gates/volume_gate.h"
 #include "runtime/drbd/drbd_copy_fs.h"
 #include "store/level.h"
@@ -43,7 +43,8 @@ static char *held_with(struct store *store, const struct volume *volume)
     return text;
 }
 
-void api_describe_copies(struct store *store, const struct volume *volume, struct copies_info *ret)
+void api_replication_describe(struct store *store, const struct volume *volume,
+                              struct copies_info *ret)
 {
     const struct replication *r = &volume->replication;
     cleanup_of(node) struct node second = {0};
@@ -53,7 +54,7 @@ void api_describe_copies(struct store *store, const struct volume *volume, struc
     const char *error = *str_or_empty(r->primary.error) ? r->primary.error : r->second.error;
     cleanup_free char *held =
         *str_or_empty(r->handover_error) ? str_copy(r->handover_error) : held_with(store, volume);
-    *ret = (struct copies_info){.state = str_copy(replication_state_text(r)),
+    *ret = (struct copies_info){.state = str_copy(replication_text_state(r)),
                                 .second_node = str_copy(second.name),
                                 .behind_ms = r->second_state == COPY_CURRENT ? 0 : r->behind_ms,
                                 .percent = r->resync_percent,
@@ -80,7 +81,7 @@ static bool is_orphaned(const struct volume *volume)
            (replication_has_data(&volume->replication) && volume->home_node_id == 0);
 }
 
-bool api_refuse_replicated(struct api_call *c, const char *name, const char *action)
+bool api_replication_refuse(struct api_call *c, const char *name, const char *action)
 {
     cleanup_of(volume) struct volume volume = {0};
     if (!find_replicated(c->daemon, name, &volume) || is_orphaned(&volume))
@@ -91,7 +92,7 @@ bool api_refuse_replicated(struct api_call *c, const char *name, const char *act
     return true;
 }
 
-bool api_refuse_unmounted(struct api_call *c, const char *name)
+bool api_replication_refuse_unmounted(struct api_call *c, const char *name)
 {
     cleanup_of(volume) struct volume volume = {0};
     if (!find_replicated(c->daemon, name, &volume) || volume_gate_is_open(c->daemon, &volume))
@@ -112,7 +113,7 @@ static bool has_old_directory(const struct daemon *d, const struct volume *volum
            drbd_copy_fs_has_source(d->runtime, &copy);
 }
 
-bool api_remove_replicated(struct api_call *c, const struct volume_remove_request *request)
+bool api_replication_remove(struct api_call *c, const struct volume_remove_request *request)
 {
     cleanup_of(volume) struct volume volume = {0};
     cleanup_of(node) struct node node = {0};
@@ -179,7 +180,7 @@ static bool refuse_move(struct api_call *c, const struct volume *volume)
     return true;
 }
 
-bool api_move_replicated(struct api_call *c, const struct change_volume_home *change)
+bool api_replication_move(struct api_call *c, const struct change_volume_home *change)
 {
     cleanup_of(volume) struct volume volume = {0};
     if (!find_replicated(c->daemon, change->name, &volume) ||

@@ -2,7 +2,7 @@
 /* The API methods of cluster/api/api_storage.h. */
 #include "base/base.h"
 #include "base/fs/file.h"
-#include "base/legacy_errors.h"
+#include "base/legacy_reason.h"
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/api/volume/api_replication.h"
@@ -12,17 +12,17 @@
 #include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
 #include "node/common/daemon.h"
-#include "node/common/data_loss_check_input.h"
 #include "node/common/job_pools.h"
+#include "node/common/storage_use.h"
 #include "node/security/auth/volume_rights.h"
 #include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
-#include "node/task/storage/task_data_loss_check.h"
-#include "node/task/storage/watch_replaced_mounts.h"
-#include "runtime/volume/check_volumes_disk_mounted.h"
-#include "runtime/volume/project_files_sync.h"
+#include "node/task/storage/task_storage.h"
+#include "node/task/storage/watch_mounts.h"
+#include "runtime/volume/files_sync.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volumes_disk.h"
 #include "store/level.h"
 #include "store/storage/cluster_data.h"
 #include "store/storage/storage.h"
@@ -63,7 +63,7 @@ static struct volume_info describe(struct store *store, const struct volume *vol
         .stack = str_copy(stack.name),
         .home = *node,
         .status = str_copy(*node ? status_on(home.id ? &home : NULL) : VOLUME_NOT_CREATED)};
-    api_describe_copies(store, volume, &info.copies);
+    api_replication_describe(store, volume, &info.copies);
     for (size_t i = 0; i < services_n; i++)
         if (mounts_volume(&services[i], volume->name))
             LIST_ADD(info.services) = str_printf("%s.%s", services[i].stack, services[i].name);
@@ -213,7 +213,7 @@ static bool waits_for(struct daemon *d, const struct task *task, const char *key
 {
     cleanup_of(spec) struct spec spec = {0};
     return task->state == TASK_WAITING &&
-           legacy_task_reason(task->reason, task->message) == REASON_STORAGE_MISSING &&
+           legacy_reason_of_task(task->reason, task->message) == REASON_STORAGE_MISSING &&
            store_task_spec(d->store, task, &spec) == 0 && mounts_key(d, &spec, key);
 }
 
@@ -222,7 +222,7 @@ static bool waits_here(struct daemon *d, const char *key)
 {
     for (const struct agent_view *a = d->waiters ? reconcile_agents(d->task->reconcile) : NULL; a;
          a = a->next)
-        if (agent_waits_for_storage(a) && mounts_key(d, &a->spec, key))
+        if (agent_view_waits_for_storage(a) && mounts_key(d, &a->spec, key))
             return true;
     return false;
 }
@@ -255,7 +255,7 @@ static int64_t find_marked_node(struct store *store, const char *key)
     int64_t node_id = 0;
     store_list(store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n; i++)
-        if (storage_is_marked(store, nodes[i].name, key))
+        if (storage_mark_exists(store, nodes[i].name, key))
             node_id = marked++ == 0 ? nodes[i].id : 0;
     record_free_list(&node_type, nodes, n);
     return node_id;

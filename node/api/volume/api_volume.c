@@ -10,7 +10,7 @@
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/api/volume/api_replication.h"
-#include "node/api/volume/replica_volume_owners.h"
+#include "node/api/volume/slot_volumes.h"
 #include "node/cluster/call/elsewhere.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/heartbeat.h"
@@ -22,12 +22,12 @@
 #include "node/task/standalone/standalone.h"
 #include "node/task/storage/kept_files.h"
 #include "runtime/drbd/drbd_copy_fs.h"
-#include "runtime/volume/data_loss_guard.h"
 #include "runtime/volume/old_data.h"
+#include "runtime/volume/storage_identity.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_snapshot.h"
 #include "store/level.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
 #include "store/spec/options.h"
 #include "store/storage/storage.h"
 
@@ -62,7 +62,7 @@ struct work {
     struct known *known;
     size_t known_n;
     struct slot_volumes *slots;
-    struct offsite_restore *operations;
+    struct data_operation *operations;
     size_t operations_n;
     struct change_slot_forget forget; /* the slot volumes that it deleted */
     struct volume_list_reply reply;
@@ -116,7 +116,7 @@ static void read_state(struct work *w, struct daemon *d)
         k->is_left = !k->home && !volume_is_anywhere(&volumes[i]) &&
                      (volumes[i].home_node_id != 0 || *str_or_empty(volumes[i].home_name));
         k->identity.key = storage_key_of_volume(&volumes[i]);
-        k->identity.marked = storage_is_marked(d->store, d->name, k->identity.key);
+        k->identity.marked = storage_mark_exists(d->store, d->name, k->identity.key);
         k->folder = k->home ? steal(&volumes[i].folder) : NULL;
         if (store_get(d->store, TABLE_STACK, volumes[i].stack_id, &stack) == 0) {
             k->stack = str_copy(stack.name);
@@ -127,7 +127,7 @@ static void read_state(struct work *w, struct daemon *d)
             k->elsewhere = str_copy(node.name);
             record_release(&node_type, &node);
         }
-        api_describe_copies(d->store, &volumes[i], &k->copies);
+        api_replication_describe(d->store, &volumes[i], &k->copies);
         if (k->home && k->copies.state)
             k->limit_bytes = volume_size(volumes[i].options, volumes[i].options_n);
         add_services(k, services, services_n);
@@ -187,7 +187,7 @@ static void work_end(struct work *w)
         record_release(&copies_info_type, &w->known[i].copies);
     }
     slot_volumes_free(w->slots);
-    record_free_list(&offsite_restore_type, w->operations, w->operations_n);
+    record_free_list(&data_operation_type, w->operations, w->operations_n);
     record_release(&change_slot_forget_type, &w->forget);
     free(w->known);
     free(w->node);
@@ -513,8 +513,8 @@ static int check_unused(const struct volume_state *v, struct err *err)
 static bool is_in_operation(const struct work *w, const char *name)
 {
     for (size_t i = 0; i < w->operations_n; i++) {
-        const struct offsite_restore *row = &w->operations[i];
-        if (offsite_restore_is_active(row) && str_equal(row->source, name) &&
+        const struct data_operation *row = &w->operations[i];
+        if (data_operation_is_active(row) && str_equal(row->source, name) &&
             (row->origin == ORIGIN_MOVE || row->origin == ORIGIN_OLD_DATA))
             return true;
     }
@@ -622,7 +622,7 @@ void api_volume_remove(struct api_call *c, const void *request)
         api_fail(c, &err);
         return;
     }
-    if (!r->only_old && api_remove_replicated(c, r))
+    if (!r->only_old && api_replication_remove(c, r))
         return;
     if (r->row_only && c->daemon->waiters) {
         cleanup_of(node) struct node home = {0};

@@ -121,7 +121,8 @@ void api_volume_pack(struct api_call *c, const void *request)
 {
     const struct volume_copy_request *r = request;
     if (is_named(c, r->volume) && is_ours(c, r->volume) &&
-        container_route_node(c, request, FORWARD_MS) && !api_refuse_unmounted(c, r->volume))
+        container_route_node(c, request, FORWARD_MS) &&
+        !api_replication_refuse_unmounted(c, r->volume))
         container_job_start(c, request, NULL, NULL, true, run_pack);
 }
 
@@ -129,7 +130,7 @@ void api_volume_unpack(struct api_call *c, const void *request)
 {
     const struct volume_copy_request *r = request;
     if (is_named(c, r->volume) && api_volume_is_folder(c, r->volume) &&
-        !api_refuse_replicated(c, r->volume, "be restored") &&
+        !api_replication_refuse(c, r->volume, "be restored") &&
         container_route_node(c, request, FORWARD_MS))
         container_job_start(c, request, NULL, str_or_empty(r->upload), false, run_unpack);
 }
@@ -154,6 +155,6 @@ void api_volume_home(struct api_call *c, const void *request)
     if (is_named(c, r->volume) && api_volume_is_folder(c, r->volume) &&
         (!*str_or_empty(r->from) || find_member(c, r->from, &change.from_node_id)) &&
         find_member(c, *str_or_empty(r->to) ? r->to : c->daemon->name, &change.to_node_id) &&
-        !api_move_replicated(c, &change))
+        !api_replication_move(c, &change))
         api_propose(c, CHANGE_VOLUME_HOME, &change);
 }

@@ -74,7 +74,7 @@ static struct volume_reading *begin_reading(struct api_call *c, const void *requ
 {
     struct daemon *d = c->daemon;
     if (!api_volume_is_folder(c, volume) || call_elsewhere(c, node, request, ELSEWHERE_MS) ||
-        api_refuse_unmounted(c, volume))
+        api_replication_refuse_unmounted(c, volume))
         return NULL;
     if (!d->runtime) {
         api_fail_with(c, ERR_UNSUPPORTED, "%s is a witness and has no volumes", d->name);

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/api/api.h"
-#include "node/api/backup/restore_api_helpers.h"
+#include "node/api/backup/restore_call.h"
 #include "node/cluster/call/elsewhere.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
@@ -15,7 +15,7 @@
 #include "runtime/volume/old_data.h"
 #include "runtime/volume/volume.h"
 #include "store/level.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
 #include "store/storage/volume_move.h"
 
 struct beginning {
@@ -28,7 +28,7 @@ struct beginning {
     struct node to;
     struct store *before, *after;
     /* Of a restore. */
-    struct offsite_restore row;
+    struct data_operation row;
     struct node from;
 };
 
@@ -57,7 +57,7 @@ static void answer_beginning(struct beginning *b)
     record_release(&restore_list_reply_type, &b->reply);
     record_release(&change_volume_move_type, &b->move);
     record_release(&node_type, &b->to);
-    record_release(&offsite_restore_type, &b->row);
+    record_release(&data_operation_type, &b->row);
     record_release(&node_type, &b->from);
     free(b);
 }
@@ -66,7 +66,7 @@ static void on_begun(void *arg, const struct change_result *result)
 {
     struct beginning *b = arg;
     struct store *store = b->call->daemon->store;
-    struct offsite_restore *rows = NULL;
+    struct data_operation *rows = NULL;
     size_t n = 0;
     b->err = result->err;
     if (b->err.code == 0)
@@ -77,7 +77,7 @@ static void on_begun(void *arg, const struct change_result *result)
         restore_call_describe(store, &rows[i], &LIST_ADD(b->reply.restores));
         add_interrupted(store, rows[i].destination, &b->reply);
     }
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
     if (b->err.code == 0 && b->reply.restores_n == 0)
         err_set(&b->err, ERR_UNKNOWN,
                 "the volume's move or restore was not confirmed, but it may have begun: see "
@@ -134,13 +134,13 @@ static bool add_volumes_of(struct store *store, const char *name, struct change_
  * a service one by one finds that the second has come along. */
 static bool add_known_move(struct beginning *b, struct store *store, const struct volume *volume)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
-    cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, volume->name);
+    cleanup_of(data_operation) struct data_operation row = {0};
+    cleanup_free char *name = data_operation_name(OFFSITE_VOLUME, volume->name);
     store_find(store, TABLE_OFFSITE_RESTORE, name, &row);
     const bool has_come =
         row.came_along && row.phase == RESTORE_DONE && volume->home_node_id == b->to.id;
     if (row.origin != ORIGIN_MOVE || row.node_id != b->to.id ||
-        !(has_come || offsite_restore_is_active(&row)))
+        !(has_come || data_operation_is_active(&row)))
         return false;
     restore_call_describe(store, &row, &LIST_ADD(b->reply.restores));
     add_interrupted(store, volume->name, &b->reply);
@@ -152,7 +152,7 @@ static int add_named(struct beginning *b, const char *name, struct change_volume
     struct store *store = b->call->daemon->store;
     cleanup_of(volume) struct volume volume = {0};
     cleanup_of(slot_data) struct slot_data slot = {0};
-    if (slot_volume_is_name(name) && offsite_restore_find_slot(store, name, &slot) == 0)
+    if (slot_volume_is_name(name) && data_operation_find_slot(store, name, &slot) == 0)
         return err_set(&b->err, ERR_INVALID,
                        "cannot move this volume by itself, because it moves with its task: run "
                        "'wherry service move %s %s'",
@@ -230,7 +230,7 @@ static void work_foresee(void *arg)
 static void describe_dry_run(struct beginning *b)
 {
     struct daemon *d = b->call->daemon;
-    struct offsite_restore *old, *rows;
+    struct data_operation *old, *rows;
     size_t old_n, n;
     store_list(b->before, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &old, &old_n);
     foresee_apply(b->before, daemon_now_ms(d), CHANGE_VOLUME_MOVE, &b->move, &b->err);
@@ -244,8 +244,8 @@ static void describe_dry_run(struct beginning *b)
         restore_call_describe(b->before, &rows[i], &LIST_ADD(b->reply.restores));
         add_interrupted(b->before, rows[i].destination, &b->reply);
     }
-    record_free_list(&offsite_restore_type, old, old_n);
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, old, old_n);
+    record_free_list(&data_operation_type, rows, n);
 }
 
 static void done_foresee(void *arg)
@@ -284,7 +284,7 @@ void api_volume_move(struct api_call *c, const void *request)
 
 /* --- volume.replace --------------------------------------------------------------------------- */
 
-static int read_origin(const struct volume_replace_request *r, struct offsite_restore *row,
+static int read_origin(const struct volume_replace_request *r, struct data_operation *row,
                        struct err *err)
 {
     const char *const sources[] = {[ORIGIN_ARCHIVE] = r->upload,
@@ -304,11 +304,10 @@ static int read_origin(const struct volume_replace_request *r, struct offsite_re
                                 "old volume");
 }
 
-static bool is_used_there(struct store *store, const struct offsite_restore *row,
-                          const char *volume)
+static bool is_used_there(struct store *store, const struct data_operation *row, const char *volume)
 {
     cleanup_of(restore_place) struct restore_place place;
-    offsite_restore_place(store, row, &place);
+    data_operation_place(store, row, &place);
     return place.node_id == row->from_node_id && str_equal(place.storage, volume);
 }
 
@@ -317,14 +316,14 @@ static bool is_used_there(struct store *store, const struct offsite_restore *row
 static int place_old_data(struct store *store, const struct node *node,
                           struct change_offsite_restore *change, struct err *err)
 {
-    struct offsite_restore *row = change->restores;
+    struct data_operation *row = change->restores;
     cleanup_of(slot_data) struct slot_data slot = {0};
     cleanup_of(volume) struct volume volume = {0};
     cleanup_of(node) struct node home = {0};
-    if (offsite_restore_node_name(row))
+    if (data_operation_node_name(row))
         return 0;
     if (offsite_item_is_slot(row->destination)) {
-        if (offsite_restore_find_slot(store, row->destination, &slot) == 0 && slot.slot == 0) {
+        if (data_operation_find_slot(store, row->destination, &slot) == 0 && slot.slot == 0) {
             cleanup_free char *name = row->destination;
             row->destination = str_printf("%s@%s", name, node->name);
         }
@@ -376,8 +375,8 @@ void api_volume_replace(struct api_call *c, const void *request)
 {
     const struct volume_replace_request *r = request;
     struct daemon *d = c->daemon;
-    cleanup_of(offsite_restore) struct offsite_restore row = {.phase = RESTORE_FETCHING,
-                                                              .needs_empty = !r->force};
+    cleanup_of(data_operation) struct data_operation row = {.phase = RESTORE_FETCHING,
+                                                            .needs_empty = !r->force};
     cleanup_of(node) struct node node = {0};
     struct err err;
     if (get_node(d, *str_or_empty(r->node) ? r->node : d->name, &node, &err) < 0 ||
@@ -400,7 +399,7 @@ void api_volume_replace(struct api_call *c, const void *request)
         return;
     struct beginning *b = mem_alloc(1, sizeof(*b));
     b->call = c;
-    record_copy(&offsite_restore_type, &row, &b->row);
+    record_copy(&data_operation_type, &row, &b->row);
     record_copy(&node_type, &node, &b->from);
     const struct change_offsite_restore change = {
         .operation = RESTORE_OP_CREATE, .restores = &row, .restores_n = 1};

@@ -117,7 +117,7 @@ void api_snapshot_create(struct api_call *c, const void *request)
 {
     const struct snapshot_request *r = request;
     if (api_volume_is_folder(c, r->volume) &&
-        !api_refuse_replicated(c, r->volume, "have snapshots"))
+        !api_replication_refuse(c, r->volume, "have snapshots"))
         begin(c, r, work_create);
 }
 
@@ -135,6 +135,6 @@ void api_snapshot_restore(struct api_call *c, const void *request)
 {
     const struct snapshot_request *r = request;
     if (api_volume_is_folder(c, r->volume) &&
-        !api_refuse_replicated(c, r->volume, "have snapshots"))
+        !api_replication_refuse(c, r->volume, "have snapshots"))
         begin(c, r, work_restore);
 }

@@ -5,7 +5,7 @@
 #include "base/time/clock.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/network/ingress/haproxy_request_counts.h"
+#include "node/network/ingress/haproxy_usage.h"
 #include "node/network/ingress/ingress.h"
 #include "runtime/container/inspect/stats.h"
 

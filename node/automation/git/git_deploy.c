@@ -4,14 +4,14 @@
 #include "base/digest.h"
 #include "base/net/hostport.h"
 #include "cluster/pki/identity.h"
-#include "node/automation/git/git_child_process.h"
+#include "node/automation/git/git_task.h"
 #include "node/automation/git/gitops.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/security/trust/git_credentials.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 #include "store/level.h"
-#include "store/quota/stop_previews_for_quota.h"
+#include "store/quota/preview_yield.h"
 
 #include <sys/param.h>
 
@@ -196,7 +196,7 @@ void git_previews_yield(struct gitops *g, const struct git_stack *rows, size_t n
     for (const struct git_stack *row = rows; row && row < rows + n; row++) {
         char *why = oldest && oldest->commit_ms <= row->commit_ms
                         ? NULL
-                        : preview_must_yield(store, row, by_use);
+                        : preview_yield_is_due(store, row, by_use);
         if (!why)
             continue;
         free(cause);

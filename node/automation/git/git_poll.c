@@ -2,8 +2,8 @@
 /* Polls: one `git ls-remote` for all sources that reach a repository in the same way. */
 #include "base/base.h"
 #include "base/reason.h"
-#include "node/automation/git/git_child_process.h"
-#include "node/automation/git/git_ls_remote.h"
+#include "node/automation/git/git_listing.h"
+#include "node/automation/git/git_task.h"
 #include "node/security/trust/git_credentials.h"
 #include "store/level.h"
 

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "cluster/raft/consensus.h"
-#include "node/automation/git/git_child_process.h"
+#include "node/automation/git/git_task.h"
 #include "node/common/controller.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 
 int64_t *gitops_due(struct gitops *g, int64_t id)
 {

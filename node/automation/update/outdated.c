@@ -2,7 +2,7 @@
 #include "node/automation/update/outdated.h"
 
 #include "base/base.h"
-#include "node/automation/update/required_architectures.h"
+#include "node/automation/update/architectures.h"
 #include "node/cluster/call/call.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
@@ -167,7 +167,7 @@ static struct survey *survey_of(struct daemon *d, const struct service *service,
 {
     struct survey **link = &d->outdated->surveys;
     struct architecture_needs usage;
-    usage_of_service(d->store, service, &usage);
+    architectures_of_service(d->store, service, &usage);
     while (*link &&
            !(is_same(&(*link)->ref, ref) && memcmp(&(*link)->usage, &usage, sizeof(usage)) == 0))
         link = &(*link)->next;

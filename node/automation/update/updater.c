@@ -4,12 +4,12 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/time/cron.h"
+#include "node/automation/update/architectures.h"
 #include "node/automation/update/outdated.h"
-#include "node/automation/update/required_architectures.h"
 #include "node/cluster/member/controller_propose.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/plan/image_architecture_cache.h"
+#include "node/plan/pin_architectures.h"
 #include "node/plan/pin_rules.h"
 #include "runtime/image/image_newer.h"
 
@@ -155,7 +155,7 @@ static void step(void *self)
         u->change = (struct change_auto_update){
             .service_id = first->id, .revision = first->revision, .looked_ms = now_ms};
         record_copy(&spec_type, &first->spec, &u->spec);
-        usage_of_service(d->store, first, &u->usage);
+        architectures_of_service(d->store, first, &u->usage);
         controller_job(u->controller, POOL_UPDATES, work, on_looked, u);
     }
     record_free_list(&service_type, services, n);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The claim (run_claimed_jobs.h) that tests the backup of a database
- * (store/offsite/offsite_restore_tests.h). It restores each SQLite file of the last backup and
+ * The claim (claim.h) that tests the backup of a database
+ * (store/offsite/offsite_drill.h). It restores each SQLite file of the last backup and
  * checks it, and loads the dump into a scratch container the way that a restore would.
  *
  * A step that returns ERR_UNSUPPORTED could not test something. That is reported, but is no
@@ -12,19 +12,19 @@
 #include "base/reason.h"
 #include "base/text/plural.h"
 #include "base/time/clock.h"
-#include "node/backup/offsite/database_dump.h"
+#include "node/backup/offsite/claim.h"
+#include "node/backup/offsite/dump.h"
 #include "node/backup/offsite/dump_load.h"
-#include "node/backup/offsite/find_and_copy_databases.h"
-#include "node/backup/offsite/find_task_for_dump.h"
-#include "node/backup/offsite/run_claimed_jobs.h"
+#include "node/backup/offsite/item_tasks.h"
+#include "node/backup/offsite/saved_databases.h"
 #include "node/common/daemon.h"
 #include "node/task/agent/agent_view.h"
 #include "node/task/health/port_check.h"
 #include "node/task/secret_mask.h"
 #include "runtime/database/clone_container.h"
 #include "runtime/database/sqlite_helper.h"
-#include "runtime/volume/replace_directory_contents.h"
-#include "store/offsite/offsite_restore_tests.h"
+#include "runtime/volume/volume_exchange.h"
+#include "store/offsite/offsite_drill.h"
 #include "store/storage/storage.h"
 
 #include <limits.h>
@@ -199,7 +199,7 @@ static int check_dump(struct claim *claim, struct err *err)
     cleanup_free char *database = NULL;
     cleanup_of(dump_loader) struct dump_loader loader = {0};
     struct stat st;
-    if (!offsite_dump_loader(&drill->service.spec.backup, &loader))
+    if (!dump_loader_of(&drill->service.spec.backup, &loader))
         return err_set(err, ERR_UNSUPPORTED,
                        "the volume's service has no 'restore' command to load the dump");
     if (!drill->container)

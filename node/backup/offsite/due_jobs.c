@@ -3,13 +3,13 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/network/site_certificates.h"
-#include "store/offsite/offsite_host_paths.h"
-#include "store/offsite/offsite_restore_tests.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/network/certificate.h"
+#include "store/offsite/data_operation.h"
+#include "store/offsite/offsite_drill.h"
+#include "store/offsite/offsite_path.h"
 #include "store/replication/replication.h"
 #include "store/storage/storage.h"
-#include "store/storage/storage_had_data.h"
+#include "store/storage/storage_mark.h"
 #include "store/store.h"
 
 #include <sys/param.h>
@@ -91,9 +91,9 @@ struct restores {
 static void note_restore(void *arg, const void *row)
 {
     struct restores *r = arg;
-    const struct offsite_restore *restore = row;
+    const struct data_operation *restore = row;
     r->held |= restore->phase == RESTORE_HELD ||
-               (restore->kind == OFFSITE_IMAGE && offsite_restore_is_active(restore) &&
+               (restore->kind == OFFSITE_IMAGE && data_operation_is_active(restore) &&
                 restore->failures == 0);
     r->reading |= restore->phase <= RESTORE_FETCHING && str_equal(restore->target, r->target);
 }
@@ -109,14 +109,14 @@ int due_jobs_check(const struct due_query *q, const struct offsite_item *item, s
 {
     cleanup_free char *name =
         str_printf("%s/%s", offsite_kind_names[item->kind], str_or_empty(item->item));
-    cleanup_of(offsite_restore) struct offsite_restore restore = {0};
+    cleanup_of(data_operation) struct data_operation restore = {0};
     cleanup_of(volume) struct volume volume = {0};
     if (item->kind == OFFSITE_STATE && read_restores(q).held)
         return err_set_reason(
             err, ERR_BUSY, REASON_RESTORING, NULL,
             "cannot back up the cluster's state while the cluster is still being restored");
     if (store_find(q->store, TABLE_OFFSITE_RESTORE, name, &restore) == 0 &&
-        offsite_restore_data_is_incomplete(&restore))
+        data_operation_data_is_incomplete(&restore))
         return err_set_reason(err, ERR_BUSY, REASON_RESTORING, item->item,
                               "cannot back up data while it is being restored");
     if (item->kind != OFFSITE_VOLUME || item->node_id == 0 ||
@@ -221,7 +221,7 @@ static int64_t backup_due_ms(const struct survey *s, const struct offsite_item *
         return NEVER;
     if (offsite_job_is_requested(job))
         return REQUESTED;
-    if (!offsite_target_covers(s->q->target, item))
+    if (!offsite_path_is_covered(s->q->target, item))
         return NEVER;
     if (item->kind == OFFSITE_DRILL)
         return database_drill_due_ms(s, item, job);
@@ -473,7 +473,7 @@ void due_jobs_find(const struct due_query *query, struct due_jobs *ret)
     struct survey s = {.q = query, .coordinator = offsite_coordinator(query->store)};
     *ret = (struct due_jobs){.wake_ms = NEVER};
     offsite_items_list(query->store, &s.items, &s.items_n);
-    offsite_drills_add(query->store, query->target, &s.items, &s.items_n);
+    offsite_drill_add(query->store, query->target, &s.items, &s.items_n);
     store_each(query->store, TABLE_OFFSITE_JOB, add_job, &s);
     if (s.jobs_n > 0)
         qsort(s.jobs, s.jobs_n, sizeof(*s.jobs), compare_jobs);

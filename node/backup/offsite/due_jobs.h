@@ -8,7 +8,7 @@
  * longest comes first. This module reads no clock and does no I/O. Call it on the thread that owns
  * the store.
  *
- * To "claim" a job is to record in the cluster's state that this node runs it (run_claimed_jobs.h).
+ * To "claim" a job is to record in the cluster's state that this node runs it (claim.h).
  * A "target" is a backup repository, a "prune" deletes its expired backups, and a "drill" is a test
  * restore from it.
  */

@@ -111,7 +111,7 @@ static int64_t probe(const struct dump_load *load, struct buf *why)
     struct err err = {0};
     int code = 0;
     buf_reset(why);
-    container_use(load->rt, load->container, &(struct err){0}); /* it must not fall asleep */
+    idle_sleep_use(load->rt, load->container, &(struct err){0}); /* it must not fall asleep */
     if (!load->data_dir) {
         const enum dump_load_task task = atomic_load(load->task);
         buf_puts(why, "it has not become healthy");

@@ -10,7 +10,7 @@
 #ifndef WHERRY_NODE_BACKUP_OFFSITE_DUMP_LOAD_H
 #define WHERRY_NODE_BACKUP_OFFSITE_DUMP_LOAD_H
 
-#include "store/offsite/dump_load_command.h"
+#include "store/offsite/dump_loader.h"
 
 #include <stdatomic.h>
 

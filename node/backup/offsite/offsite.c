@@ -7,13 +7,13 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "node/backup/offsite/run_claimed_jobs.h"
+#include "node/backup/offsite/claim.h"
 #include "node/backup/state/daemon_state_for_backup.h"
 #include "node/backup/state/offsite_state.h"
 #include "node/cluster/member/heartbeat.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "runtime/volume/backup_staging.h"
+#include "runtime/volume/volume_capture.h"
 
 #include <sys/param.h>
 

@@ -3,11 +3,11 @@
 
 #include "base/base.h"
 #include "cluster/pki/identity.h"
-#include "node/backup/offsite/restic_lock_holder.h"
+#include "node/backup/offsite/lock_holder.h"
 #include "node/backup/state/daemon_state_for_backup.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/security/trust/offsite_target_encryption.h"
+#include "node/security/trust/target_encryption.h"
 
 #include <utlist.h>
 
@@ -52,7 +52,7 @@ int offsite_repository_open(struct daemon *d, const struct offsite_target *targe
                             int64_t run_index, struct offsite_repository **ret, struct err *err)
 {
     cleanup_access struct offsite_access access = {0};
-    int rv = d->runtime && !d->stopping ? offsite_target_open(d, target, &access, err) : 0;
+    int rv = d->runtime && !d->stopping ? target_encryption_open(d, target, &access, err) : 0;
     if (rv < 0 || (rv = create(d, &access, run_index, ret, err)) < 0)
         return rv;
     record_copy(&offsite_target_type, target, &(*ret)->target);

@@ -35,8 +35,8 @@ struct offsite_repository {
 
 /* Prepare the repository of @target, with its bandwidth limit. This does no I/O. @run_index
  * identifies the run of a backup job that will use the repository, or is 0 for other work
- * (restic_lock_holder.h). Fails on a witness (a node that only votes), while the daemon is
- * stopping, and if offsite_target_open() fails. */
+ * (lock_holder.h). Fails on a witness (a node that only votes), while the daemon is
+ * stopping, and if target_encryption_open() fails. */
 int offsite_repository_open(struct daemon *d, const struct offsite_target *target,
                             int64_t run_index, struct offsite_repository **ret, struct err *err);
 

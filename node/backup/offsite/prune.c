@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The claim (run_claimed_jobs.h) that prunes old backups. It forgets and deletes nothing unless the
+ * The claim (claim.h) that prunes old backups. It forgets and deletes nothing unless the
  * repository has just passed a check: the backups that the retention drops may be the only intact
  * ones.
  *
@@ -8,14 +8,14 @@
  *
  * The chosen snapshots leave the ledger before they are forgotten, so a prune that is cut short
  * leaves none that looks missing. At an append-only target, they are only marked as expired, and a
- * user deletes them (cli/backup/append_only_prune.h).
+ * user deletes them (cli/backup/local_prune.h).
  */
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/text/plural.h"
 #include "base/time/clock.h"
+#include "node/backup/offsite/damage.h"
 #include "node/backup/offsite/prune_choice.h"
-#include "node/backup/offsite/repository_damage.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/cluster/member/space.h"
@@ -103,7 +103,7 @@ static void list_obsolete(struct claim *claim)
     record_free_list(&offsite_job_key_type, steal(&end->obsolete), end->obsolete_n);
     end->obsolete_n = 0;
     for (const struct offsite_job *job = p->jobs; job && job < p->jobs + p->jobs_n; job++)
-        if (str_equal(job->target, claim->target.name) && prune_is_obsolete(&view, job))
+        if (str_equal(job->target, claim->target.name) && prune_choice_is_obsolete(&view, job))
             LIST_ADD(end->obsolete) =
                 (struct offsite_job_key){.kind = job->kind, .item = str_copy(job->item)};
 }
@@ -145,7 +145,7 @@ static void choose_unused_images(struct claim *claim)
     cleanup_free const char **unused = NULL;
     size_t n = 0;
     for (size_t i = 0; i < view.snapshots_n; i++)
-        if (prune_is_unused_image(&view, &view.snapshots[i]))
+        if (prune_choice_is_unused_image(&view, &view.snapshots[i]))
             ARRAY_ADD(unused, n) = view.snapshots[i].id;
     take_chosen(claim->data, unused, n);
 }

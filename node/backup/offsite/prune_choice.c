@@ -2,7 +2,7 @@
 #include "node/backup/offsite/prune_choice.h"
 
 #include "base/base.h"
-#include "store/offsite/offsite_restore_tests.h"
+#include "store/offsite/offsite_drill.h"
 
 #define IMAGES "/images/"
 
@@ -36,7 +36,8 @@ static bool needs_image(const struct restic_snapshot *state, const char *hex)
     return false;
 }
 
-bool prune_is_unused_image(const struct prune_view *view, const struct restic_snapshot *snapshot)
+bool prune_choice_is_unused_image(const struct prune_view *view,
+                                  const struct restic_snapshot *snapshot)
 {
     if (!str_starts(snapshot->path, IMAGES) || !str_equal(snapshot->cluster, view->cluster))
         return false;
@@ -51,7 +52,7 @@ bool prune_is_unused_image(const struct prune_view *view, const struct restic_sn
     return next || !find_item(view, snapshot->path);
 }
 
-bool prune_is_obsolete(const struct prune_view *view, const struct offsite_job *job)
+bool prune_choice_is_obsolete(const struct prune_view *view, const struct offsite_job *job)
 {
     cleanup_free char *path = offsite_path(job->kind, str_or_empty(job->item));
     const char *id = str_or_empty(job->good.snapshot);

@@ -22,10 +22,11 @@ struct prune_view {
  * image can have several snapshots. The newest is needed while a current service or any backed-up
  * cluster state uses the image. An older one is needed only by a state that uses the image, and was
  * backed up between that snapshot and the next. */
-bool prune_is_unused_image(const struct prune_view *view, const struct restic_snapshot *snapshot);
+bool prune_choice_is_unused_image(const struct prune_view *view,
+                                  const struct restic_snapshot *snapshot);
 
 /* True when the cluster should forget the backup job @job: what it backs up no longer exists, or
  * the snapshot of its last good run is missing from @view. */
-bool prune_is_obsolete(const struct prune_view *view, const struct offsite_job *job);
+bool prune_choice_is_obsolete(const struct prune_view *view, const struct offsite_job *job);
 
 #endif

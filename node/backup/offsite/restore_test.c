@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The claim (run_claimed_jobs.h) that runs a drill, which is a test of a target's backups. It
+ * The claim (claim.h) that runs a drill, which is a test of a target's backups. It
  * checks that no backup is missing, reads a part of the repository's data, and restores one volume.
  * The part and the volume are different each time. Only a drill that passes ends the damage of a
- * target (repository_damage.h).
+ * target (damage.h).
  */
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/reason.h"
-#include "node/backup/offsite/add_rescue_repository.h"
-#include "node/backup/offsite/repository_damage.h"
+#include "node/backup/offsite/damage.h"
+#include "node/backup/offsite/rescue.h"
 #include "node/common/daemon.h"
-#include "runtime/volume/backup_staging.h"
+#include "runtime/volume/volume_capture.h"
 
 enum {
     FILE_BYTES = 4096, /* that a file takes beyond its size */

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The claim (run_claimed_jobs.h) that backs up the cluster's state. It first saves the images that
+ * The claim (claim.h) that backs up the cluster's state. It first saves the images that
  * the state needs and the repository lacks, so the repository is the only record of which images
  * are saved.
  */
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/reason.h"
-#include "node/backup/offsite/run_claimed_jobs.h"
+#include "node/backup/offsite/claim.h"
 #include "node/backup/state/offsite_image.h"
 #include "node/backup/state/offsite_state.h"
 #include "node/common/daemon.h"

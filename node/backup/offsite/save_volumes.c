@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The claim (run_claimed_jobs.h) that backs up one changed file, or volumes that the same services
+ * The claim (claim.h) that backs up one changed file, or volumes that the same services
  * write to.
  *
  *     inspect() ──► DRAFTS ──► DUMPS ──► HOLD ──► UPLOADS
@@ -12,16 +12,16 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "node/backup/offsite/find_task_for_dump.h"
-#include "node/backup/offsite/volume_backup_steps.h"
+#include "node/backup/offsite/capture.h"
+#include "node/backup/offsite/item_tasks.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "node/task/secret_mask.h"
 #include "node/task/sleep/sleep.h"
-#include "node/task/storage/stop_tasks_using_volume.h"
+#include "node/task/storage/volume_hold.h"
 #include "store/quota/quota_scope.h"
-#include "store/storage/replica_volume_location.h"
+#include "store/storage/slot_data.h"
 
 enum {
     TASK_WAIT_MS = 2 * 60000, /* for a task that can run the dump */
@@ -214,7 +214,7 @@ static int64_t dump_limit(struct store *store, const char *stack)
 {
     cleanup_of(quota_cover) struct quota_cover cover;
     int64_t least = 0;
-    quota_cover_get(store, stack, &cover);
+    quota_scope_cover_get(store, stack, &cover);
     for (size_t i = 0; i < cover.quotas_n; i++) {
         const int64_t bytes = cover.quotas[i].limits.disk_bytes;
         least = bytes > 0 && (least == 0 || bytes < least) ? bytes : least;

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
-#include "store/storage/changed_project_file.h"
-#include "store/storage/replica_volume_location.h"
+#include "store/storage/slot_data.h"
+#include "store/storage/written_file.h"
 
 enum {
     SAME_TIME_MS = 5 * 60000,
@@ -87,7 +87,7 @@ static int search_in(struct backup_search *search, struct offsite_repository *re
                          &search->snapshots, &search->snapshots_n, err) < 0)
         return err_wrap(err, "target %s", repository->target.name);
     search->repository = repository;
-    search->found = offsite_choose(&choice, search->snapshots, search->snapshots_n, err);
+    search->found = snapshot_selection_choose(&choice, search->snapshots, search->snapshots_n, err);
     return search->found ? 0 : err->code;
 }
 
@@ -111,7 +111,7 @@ const struct restic_snapshot *backup_search_choose(const struct backup_search *s
 {
     const struct snapshot_selection choice = choice_of(search->repository, path, at_ms);
     struct err ignored;
-    return offsite_choose(&choice, search->snapshots, search->snapshots_n, &ignored);
+    return snapshot_selection_choose(&choice, search->snapshots, search->snapshots_n, &ignored);
 }
 
 void backup_search_describe(const struct backup_search *search, struct chosen_backup *ret)

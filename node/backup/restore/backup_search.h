@@ -45,7 +45,7 @@ int backup_search_init(struct backup_search *search, struct daemon *d,
 /* Ask the targets, and fill in the result fields of @search. Blocks. */
 int backup_search_run(struct backup_search *search, struct err *err);
 
-/* Return the snapshot of @path for the time @at_ms, which offsite_choose() picks from
+/* Return the snapshot of @path for the time @at_ms, which snapshot_selection_choose() picks from
  * search->snapshots. Returns NULL if there is none. */
 const struct restic_snapshot *backup_search_choose(const struct backup_search *search,
                                                    const char *path, int64_t at_ms);

@@ -5,13 +5,13 @@
 #include "base/offsite/offsite_ssh.h"
 #include "base/reason.h"
 #include "node/backup/offsite/offsite_repository.h"
-#include "node/backup/restore/choose_cluster_snapshots.h"
-#include "node/backup/restore/find_surviving_data.h"
+#include "node/backup/restore/cluster_snapshots.h"
+#include "node/backup/restore/cluster_survey.h"
 #include "node/backup/state/offsite_state.h"
 #include "node/backup/state/restore.h"
 #include "node/common/daemon.h"
-#include "node/security/trust/offsite_target_encryption.h"
-#include "store/offsite/offsite_restores.h"
+#include "node/security/trust/target_encryption.h"
+#include "store/offsite/data_operation.h"
 #include "store/offsite/restored_cluster.h"
 
 #define ADDED_TARGET "restored" /* the name of a repository that the state does not know */
@@ -30,7 +30,7 @@ struct cluster_restore {
 
 /* --- what came of it -------------------------------------------------------------------------- */
 
-static char *name_of(const struct offsite_restore *row, const struct offsite_image *images,
+static char *name_of(const struct data_operation *row, const struct offsite_image *images,
                      size_t images_n)
 {
     for (size_t i = 0; row->kind == OFFSITE_IMAGE && i < images_n; i++)
@@ -42,12 +42,12 @@ static char *name_of(const struct offsite_restore *row, const struct offsite_ima
 static void describe_items(struct store *store, int64_t created_index,
                            struct cluster_restore_info *info)
 {
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     struct offsite_image *images;
     size_t n, images_n;
     store_list(store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     offsite_images_list(store, NULL, &images, &images_n);
-    for (const struct offsite_restore *row = rows; n > 0 && row < rows + n; row++) {
+    for (const struct data_operation *row = rows; n > 0 && row < rows + n; row++) {
         cleanup_of(node) struct node node = {0};
         if (row->kind == OFFSITE_STATE || row->created_index != created_index)
             continue;
@@ -61,15 +61,15 @@ static void describe_items(struct store *store, int64_t created_index,
             .phase = str_copy(offsite_restore_phase_names[row->phase]),
             .node = str_copy(node.name),
             .percent = row->percent,
-            .waits = offsite_restore_is_active(row) && offsite_restore_waits_for_user(store, row),
-            .status = offsite_restore_status(store, row),
+            .waits = data_operation_is_active(row) && data_operation_waits_for_user(store, row),
+            .status = data_operation_status(store, row),
             .note = str_copy(row->note),
             .survived = row->survived,
             .kept = str_copy(row->kept),
             .error = str_copy(row->error)};
     }
     record_free_list(&offsite_image_type, images, images_n);
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
 }
 
 static void offer_labels(const struct saved_labels *saved, struct cluster_restore_info *info)
@@ -87,7 +87,7 @@ static void offer_labels(const struct saved_labels *saved, struct cluster_restor
 
 int cluster_restore_describe(struct store *store, struct cluster_restore_info *ret, struct err *err)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     cleanup_of(offsite_target) struct offsite_target target = {0};
     cleanup_of(cluster) struct cluster cluster = {0};
     if (restored_cluster_find(store, &row) < 0)
@@ -139,7 +139,7 @@ static void finish(struct cluster_restore *r)
     for (size_t i = 0; i < r->offsite.backups_n; i++) {
         free(r->offsite.backups[i].path);
         free(r->offsite.backups[i].version);
-        record_release(&offsite_restore_type, &r->offsite.backups[i].snapshot);
+        record_release(&data_operation_type, &r->offsite.backups[i].snapshot);
     }
     free(r->offsite.backups);
     record_release(&change_data_found_type, &r->found);
@@ -173,7 +173,7 @@ static void prepare_target(struct cluster_restore *r, const char *repository_id)
     }
     free(target->url);
     target->url = str_copy(r->request.access.url);
-    offsite_target_seal(&r->state.key, target->name, &r->request.access, &target->access);
+    target_encryption_seal(&r->state.key, target->name, &r->request.access, &target->access);
 }
 
 static void explain_unreadable(const struct cluster_snapshots *choice,

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "runtime/common/tree_size.h"
 #include "runtime/volume/annex.h"
-#include "runtime/volume/replace_around_mounts.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volume_overwrite.h"
 #include "runtime/volume/volume_replace.h"
 
 #include <sys/param.h>

@@ -9,7 +9,7 @@
 #ifndef WHERRY_NODE_BACKUP_RESTORE_RESTORE_ROOM_H
 #define WHERRY_NODE_BACKUP_RESTORE_RESTORE_ROOM_H
 
-#include "runtime/volume/replace_directory_contents.h"
+#include "runtime/volume/volume_exchange.h"
 
 #include <stdint.h>
 

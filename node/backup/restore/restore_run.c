@@ -4,10 +4,10 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/reason.h"
-#include "base/tree/live_copy_caught_up.h"
+#include "base/tree/tree_passes.h"
 #include "node/backup/offsite/offsite_repository.h"
-#include "node/backup/restore/restore_disk_steps.h"
-#include "node/backup/state/offsite_project_file.h"
+#include "node/backup/restore/restore_work.h"
+#include "node/backup/state/offsite_file.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
@@ -21,7 +21,7 @@
 #include "node/task/reconcile.h"
 #include "node/task/secret_mask.h"
 #include "store/deploy/deploy_history.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
 #include "store/storage/file_volume.h"
 #include "store/storage/volume_move.h"
 #include "store/storage/volume_users.h"
@@ -115,7 +115,7 @@ static void on_reported(void *arg, const struct change_result *result)
     on_idle(run);
 }
 
-static void report(struct restore_run *run, struct offsite_restore *next, bool is_result)
+static void report(struct restore_run *run, struct data_operation *next, bool is_result)
 {
     struct daemon *d = run->daemon;
     const struct change_offsite_restore change = {
@@ -126,16 +126,16 @@ static void report(struct restore_run *run, struct offsite_restore *next, bool i
                    on_reported, run);
 }
 
-static void report_phase(struct restore_run *run, const struct offsite_restore *row,
+static void report_phase(struct restore_run *run, const struct data_operation *row,
                          enum offsite_restore_phase phase, int64_t percent)
 {
-    struct offsite_restore next = *row; /* borrows */
+    struct data_operation next = *row; /* borrows */
     next.phase = phase;
     next.percent = percent;
     report(run, &next, false);
 }
 
-static void report_progress(struct restore_run *run, const struct offsite_restore *row)
+static void report_progress(struct restore_run *run, const struct data_operation *row)
 {
     int64_t percent = atomic_load(&run->work->percent);
     if (run->repository) {
@@ -154,7 +154,7 @@ static void set_text(char **field, const char *text)
     *field = str_copy(text);
 }
 
-static bool is_hopeless(const struct offsite_restore *row, const struct err *err)
+static bool is_hopeless(const struct data_operation *row, const struct err *err)
 {
     if (row->phase != RESTORE_FETCHING)
         return row->origin == ORIGIN_MOVE; /* its tasks can run again at once */
@@ -164,14 +164,14 @@ static bool is_hopeless(const struct offsite_restore *row, const struct err *err
     return err->code != ERR_UNAVAILABLE || err->reason == REASON_STORAGE_MISSING;
 }
 
-void restore_run_apply_failure(struct offsite_restore *row, const struct err *err)
+void restore_run_apply_failure(struct data_operation *row, const struct err *err)
 {
     row->failures++;
     row->percent = 0;
     const bool gives_up =
         !row->fresh && (is_hopeless(row, err) ||
                         row->failures >= (row->phase == RESTORE_LOADING ? LOAD_TRIES : TRIES));
-    offsite_restore_set_error(row, err);
+    data_operation_set_error(row, err);
     if (row->rollback.is_applied && !row->undoing) {
         cleanup_free char *text =
             str_printf("%s; the services were rolled back, so run 'wherry volume restore %s --at "
@@ -194,12 +194,12 @@ void restore_run_apply_failure(struct offsite_restore *row, const struct err *er
 }
 
 /* Return true if the phase of @row changes when its whole group is ready. */
-static bool follows_group(const struct offsite_restore *row)
+static bool follows_group(const struct data_operation *row)
 {
-    return row->origin == ORIGIN_MOVE || offsite_restore_awaits_rollback(row);
+    return row->origin == ORIGIN_MOVE || data_operation_awaits_rollback(row);
 }
 
-static void apply_success(const struct restore_run *run, struct offsite_restore *row)
+static void apply_success(const struct restore_run *run, struct data_operation *row)
 {
     const struct restore_work *work = run->work;
     if (row->phase == RESTORE_FETCHING && !work->loads)
@@ -229,11 +229,11 @@ static void on_file_recorded(void *arg, const struct change_result *result)
     on_idle(run);
 }
 
-static void report_result(struct restore_run *run, const struct offsite_restore *row)
+static void report_result(struct restore_run *run, const struct data_operation *row)
 {
     struct change_file_written *file = &run->work->in.file;
     if (run->err.code == 0 && row->phase == RESTORE_FETCHING && row->origin != ORIGIN_MOVE &&
-        offsite_restore_awaits_backup(run->daemon->store, row)) {
+        data_operation_awaits_backup(run->daemon->store, row)) {
         if (row->percent < 100 && !follows_group(row))
             report_phase(run, row, RESTORE_FETCHING, 100);
         return;
@@ -245,8 +245,8 @@ static void report_result(struct restore_run *run, const struct offsite_restore 
                        PROPOSE_TIMEOUT_MS, on_file_recorded, run);
         return;
     }
-    cleanup_of(offsite_restore) struct offsite_restore next;
-    record_copy(&offsite_restore_type, row, &next);
+    cleanup_of(data_operation) struct data_operation next;
+    record_copy(&data_operation_type, row, &next);
     if (run->err.code == 0) {
         apply_success(run, &next);
     } else {
@@ -291,14 +291,14 @@ static void on_done(void *arg)
 }
 
 /* Returns true if the service that is to load the dump of @row still has its volume. */
-static bool read_loader(struct store *store, const struct offsite_restore *row, struct service *ret)
+static bool read_loader(struct store *store, const struct data_operation *row, struct service *ret)
 {
     return store_find(store, TABLE_SERVICE, str_or_empty(row->service), ret) == 0 &&
-           !ret->removed && offsite_restore_is_mounted(row, ret->stack, ret->name, 0, &ret->spec);
+           !ret->removed && data_operation_is_mounted(row, ret->stack, ret->name, 0, &ret->spec);
 }
 
 /* The dump is loaded by the service as the rollback of @row is going to define it. */
-static void read_former_loader(struct store *store, const struct offsite_restore *row,
+static void read_former_loader(struct store *store, const struct data_operation *row,
                                struct dump_loader *ret)
 {
     cleanup_of(stack) struct stack stack = {0};
@@ -310,10 +310,10 @@ static void read_former_loader(struct store *store, const struct offsite_restore
     const struct recorded_service *then =
         deploy_record_find(deploy_history_find(&history, row->rollback.to), dot + 1);
     if (then)
-        offsite_dump_loader(&then->spec.backup, ret);
+        dump_loader_of(&then->spec.backup, ret);
 }
 
-static struct restore_input *prepare(struct restore_run *run, const struct offsite_restore *row)
+static struct restore_input *prepare(struct restore_run *run, const struct data_operation *row)
 {
     struct store *store = run->daemon->store;
     cleanup_of(service) struct service loader = {0};
@@ -325,7 +325,7 @@ static struct restore_input *prepare(struct restore_run *run, const struct offsi
     run->err = (struct err){0};
     atomic_store(&run->cancel, false);
     struct restore_input *in = &run->work->in;
-    record_copy(&offsite_restore_type, row, &in->row);
+    record_copy(&data_operation_type, row, &in->row);
     store_find(store, TABLE_VOLUME, str_or_empty(row->storage), &in->volume);
     if (row->origin == ORIGIN_MOVE) /* that is a directory of the node which it leaves */
         free(steal(&in->volume.folder));
@@ -334,10 +334,10 @@ static struct restore_input *prepare(struct restore_run *run, const struct offsi
         offsite_images_find(store, row->destination, &in->image);
     if (row->kind == OFFSITE_FILE)
         offsite_file_find(store, row->destination, &in->file);
-    if (offsite_restore_awaits_rollback(row))
+    if (data_operation_awaits_rollback(row))
         read_former_loader(store, row, &in->loader);
     else if (read_loader(store, row, &loader))
-        offsite_dump_loader(&loader.spec.backup, &in->loader);
+        dump_loader_of(&loader.spec.backup, &in->loader);
     return in;
 }
 
@@ -357,7 +357,7 @@ static void list_images(struct store *store, struct restore_input *in)
             image_prefetch_list(&moving.list[i].spec, &in->images, &in->images_n);
 }
 
-static void start_fetch(struct restore_run *run, const struct offsite_restore *row)
+static void start_fetch(struct restore_run *run, const struct data_operation *row)
 {
     struct daemon *d = run->daemon;
     cleanup_of(offsite_target) struct offsite_target target = {0};
@@ -380,19 +380,19 @@ static void start_fetch(struct restore_run *run, const struct offsite_restore *r
     start(run);
 }
 
-static bool may_exchange(struct daemon *d, const struct offsite_restore *row)
+static bool may_exchange(struct daemon *d, const struct data_operation *row)
 {
     cleanup_of(volume) struct volume volume = {0};
     if (row->origin != ORIGIN_MOVE &&
         store_find(d->store, TABLE_VOLUME, str_or_empty(row->storage), &volume) == 0 &&
         !volume_gate_is_open(d, &volume))
         return false;
-    return !offsite_restore_awaits_backup(d->store, row) && restore_gate_is_quiet(d, row->id);
+    return !data_operation_awaits_backup(d->store, row) && restore_gate_is_quiet(d, row->id);
 }
 
 /* The task on this node that has started on the emptied directory. One that has just begun to
  * start again counts too, or a crash loop would never be noticed. */
-static const struct agent_view *find_loader(struct daemon *d, const struct offsite_restore *row)
+static const struct agent_view *find_loader(struct daemon *d, const struct data_operation *row)
 {
     for (const struct agent_view *a = reconcile_agents(d->task->reconcile); a; a = a->next) {
         const struct task *t = &a->task;
@@ -401,7 +401,7 @@ static const struct agent_view *find_loader(struct daemon *d, const struct offsi
         if (str_equal(title, row->service) && !a->row_gone && t->desired == DESIRED_RUN &&
             !a->ending && a->phase <= AGENT_DONE && a->phase != AGENT_RETRY &&
             (a->phase >= AGENT_RUN || (is_starting && a->busy)) &&
-            offsite_restore_is_mounted(row, t->stack, t->service, t->slot, &a->spec))
+            data_operation_is_mounted(row, t->stack, t->service, t->slot, &a->spec))
             return a;
     }
     return NULL;
@@ -419,7 +419,7 @@ static enum dump_load_task condition_of(const struct agent_view *a)
 
 /* A removed service may be deployed again, and status asks for that. But one that has given its
  * volume up is not going to load it, and those that mount it now would wait for good. */
-static bool has_lost_loader(struct store *store, const struct offsite_restore *row)
+static bool has_lost_loader(struct store *store, const struct data_operation *row)
 {
     cleanup_of(service) struct service loader = {0};
     struct service *users;
@@ -429,13 +429,13 @@ static bool has_lost_loader(struct store *store, const struct offsite_restore *r
     bool is_lost = loader.id != 0 && !loader.removed;
     volume_users_list(store, str_or_empty(row->storage), &users, &n);
     for (size_t i = 0; i < n; i++)
-        is_lost |= !users[i].removed && offsite_restore_is_mounted(
-                                            row, users[i].stack, users[i].name, 0, &users[i].spec);
+        is_lost |= !users[i].removed &&
+                   data_operation_is_mounted(row, users[i].stack, users[i].name, 0, &users[i].spec);
     record_free_list(&service_type, users, n);
     return is_lost;
 }
 
-static void start_load(struct restore_run *run, const struct offsite_restore *row)
+static void start_load(struct restore_run *run, const struct data_operation *row)
 {
     const struct agent_view *a = find_loader(run->daemon, row);
     if (!a && has_lost_loader(run->daemon->store, row)) {
@@ -456,12 +456,12 @@ static void start_load(struct restore_run *run, const struct offsite_restore *ro
 
 /* --- steps ------------------------------------------------------------------------------------ */
 
-static bool is_current(const struct restore_work *work, const struct offsite_restore *row)
+static bool is_current(const struct restore_work *work, const struct data_operation *row)
 {
     return work->in.row.phase == row->phase && work->in.row.undoing == row->undoing;
 }
 
-static void start_next(struct restore_run *run, const struct offsite_restore *row, bool may_fetch)
+static void start_next(struct restore_run *run, const struct data_operation *row, bool may_fetch)
 {
     /* Meanwhile a move keeps its copy up to date. */
     const bool copies_again = row->origin == ORIGIN_MOVE && row->phase != RESTORE_EXCHANGING &&
@@ -481,7 +481,7 @@ static void start_next(struct restore_run *run, const struct offsite_restore *ro
     }
 }
 
-void restore_run_step(struct restore_run *run, const struct offsite_restore *row, bool may_fetch)
+void restore_run_step(struct restore_run *run, const struct data_operation *row, bool may_fetch)
 {
     const int64_t now = clock_boot_ms();
     /* The last pass of a move continues the one that is running. */
@@ -503,7 +503,7 @@ void restore_run_step(struct restore_run *run, const struct offsite_restore *row
         start_next(run, row, may_fetch);
 }
 
-struct restore_run *restore_run_new(struct daemon *d, const struct offsite_restore *row,
+struct restore_run *restore_run_new(struct daemon *d, const struct data_operation *row,
                                     restore_wake_cb wake)
 {
     struct restore_run *run = mem_alloc(1, sizeof(*run));

@@ -2,8 +2,8 @@
 #include "node/backup/state/offsite_image.h"
 
 #include "base/base.h"
-#include "runtime/image/image_oci_layout.h"
-#include "runtime/image/store_project_files.h"
+#include "runtime/image/image_fileset.h"
+#include "runtime/image/image_layout.h"
 
 static bool on_progress(void *cancel, const char *text)
 {

@@ -9,8 +9,8 @@
 #include "cluster/log/log_found.h"
 #include "cluster/pki/identity.h"
 #include "cluster/pki/keyring.h"
-#include "node/backup/state/lost_cluster_key.h"
 #include "node/backup/state/offsite_state.h"
+#include "node/backup/state/old_key.h"
 #include "node/cluster/join/daemon_state_for_join.h"
 #include "node/cluster/join/join.h"
 #include "node/cluster/member/clocks.h"
@@ -19,7 +19,7 @@
 #include "node/security/trust/contents.h"
 #include "node/security/trust/keys.h"
 #include "node/security/trust/sealing.h"
-#include "node/security/trust/site_encryption_key.h"
+#include "node/security/trust/site_keys.h"
 #include "store/level.h"
 
 #include <errno.h>
@@ -82,8 +82,8 @@ static int restore_state(struct restoring *r, const void *state, size_t len)
     struct store *store = store_new();
     int rv = store_restore(store, state, len, &r->err);
     if (rv == 0 && r->site_key.len > 0)
-        rv = site_key_restore(store, r->site_key.data, &r->cluster_key, &r->refound.site_key,
-                              &r->err);
+        rv = site_keys_restore(store, r->site_key.data, &r->cluster_key, &r->refound.site_key,
+                               &r->err);
     if (rv == 0 && r->old_key.len > 0)
         rv = keep_secrets(r, store);
     if (rv == 0)

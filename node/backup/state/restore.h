@@ -27,7 +27,7 @@ typedef void (*restore_cb)(void *arg, const struct err *err, const struct backup
                            const struct refound_result *result);
 
 /* Found a cluster from the file at @path, which is removed at the end. With @dry_run everything is
- * checked and nothing done. @site_key (site_encryption_key.h) and @old_key (lost_cluster_key.h) may
+ * checked and nothing done. @site_key (site_keys.h) and @old_key (old_key.h) may
  * be NULL.
  */
 void restore_begin(struct daemon *d, const char *path, const char *site_key, const char *old_key,

@@ -28,7 +28,7 @@ static int64_t order_of(const struct restic_snapshot *snapshot)
     return order_ms > 0 ? order_ms : snapshot->time_ms;
 }
 
-bool offsite_is_made_after(const struct restic_snapshot *a, const struct restic_snapshot *b)
+bool snapshot_selection_is_after(const struct restic_snapshot *a, const struct restic_snapshot *b)
 {
     return order_of(a) >= order_of(b);
 }
@@ -40,13 +40,14 @@ static bool is_better_choice(const struct snapshot_selection *choice,
     const bool is_own = str_equal(s->cluster, choice->cluster);
     if (choice->at_ms != 0)
         return s->time_ms >= best->time_ms;
-    return is_own != str_equal(best->cluster, choice->cluster) ? is_own
-                                                               : offsite_is_made_after(s, best);
+    return is_own != str_equal(best->cluster, choice->cluster)
+               ? is_own
+               : snapshot_selection_is_after(s, best);
 }
 
-const struct restic_snapshot *offsite_choose(const struct snapshot_selection *choice,
-                                             const struct restic_snapshot *snapshots, size_t n,
-                                             struct err *err)
+const struct restic_snapshot *snapshot_selection_choose(const struct snapshot_selection *choice,
+                                                        const struct restic_snapshot *snapshots,
+                                                        size_t n, struct err *err)
 {
     const struct restic_snapshot *best = NULL, *oldest = NULL;
     const char *id = str_or_empty(choice->id);
@@ -69,8 +70,7 @@ const struct restic_snapshot *offsite_choose(const struct snapshot_selection *ch
     return best;
 }
 
-void offsite_restore_set_snapshot(struct offsite_restore *row,
-                                  const struct restic_snapshot *snapshot)
+void snapshot_selection_apply(struct data_operation *row, const struct restic_snapshot *snapshot)
 {
     const int64_t bytes = strtoll(restic_snapshot_tag(snapshot, "bytes"), NULL, 10);
     free(row->snapshot);

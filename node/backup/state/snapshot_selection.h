@@ -22,18 +22,17 @@ struct snapshot_selection {
 /* True when @a was made after @b, or at the same time. Both must be backups of the same item by the
  * same cluster. If a wrong clock has put the times out of order, a backup has the tag "order",
  * which is compared instead of its time. */
-bool offsite_is_made_after(const struct restic_snapshot *a, const struct restic_snapshot *b);
+bool snapshot_selection_is_after(const struct restic_snapshot *a, const struct restic_snapshot *b);
 
 /* Return the snapshot among @snapshots that @choice describes, which is borrowed. Snapshots of
  * unrelated clusters and of failed backups are ignored (offsite_snapshot_counts()). If none
  * matches, return NULL and set @err to ERR_NOTFOUND with REASON_NO_SUCH_BACKUP. If all snapshots
  * are too new, the message gives the time of the oldest. */
-const struct restic_snapshot *offsite_choose(const struct snapshot_selection *choice,
-                                             const struct restic_snapshot *snapshots, size_t n,
-                                             struct err *err);
+const struct restic_snapshot *snapshot_selection_choose(const struct snapshot_selection *choice,
+                                                        const struct restic_snapshot *snapshots,
+                                                        size_t n, struct err *err);
 
 /* Fill the snapshot, snapshot_ms, method, bytes and service of @row from @snapshot. */
-void offsite_restore_set_snapshot(struct offsite_restore *row,
-                                  const struct restic_snapshot *snapshot);
+void snapshot_selection_apply(struct data_operation *row, const struct restic_snapshot *snapshot);
 
 #endif

@@ -6,7 +6,7 @@
 #include "base/digest.h"
 #include "base/log.h"
 #include "cluster/pki/identity.h"
-#include "node/cluster/discovery/mdns_message.h"
+#include "node/cluster/discovery/mdns.h"
 #include "node/cluster/discovery/mdns_socket.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"

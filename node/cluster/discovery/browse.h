@@ -9,7 +9,7 @@
 #ifndef WHERRY_NODE_CLUSTER_DISCOVERY_BROWSE_H
 #define WHERRY_NODE_CLUSTER_DISCOVERY_BROWSE_H
 
-#include "node/cluster/discovery/mdns_message.h"
+#include "node/cluster/discovery/mdns.h"
 
 struct browse;
 struct daemon;

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "cluster/address.h"
-#include "node/cluster/discovery/mdns_message.h"
+#include "node/cluster/discovery/mdns.h"
 #include "node/common/daemon.h"
 #include "runtime/net/host_address.h"
 #include "runtime/net/netlink.h"

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/net/hostport.h"
 #include "node/common/daemon.h"
-#include "node/network/mesh/nat_traversal.h"
+#include "node/network/mesh/routing.h"
 #include "runtime/net/host_routes.h"
 
 static bool is_translated(const struct daemon *d, const char *address, const char *source)

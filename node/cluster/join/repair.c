@@ -16,7 +16,7 @@
 #include "node/cluster/member/propose.h"
 #include "node/cluster/peers/admission.h"
 #include "node/cluster/peers/book.h"
-#include "node/cluster/peers/node_display_name.h"
+#include "node/cluster/peers/node_label.h"
 #include "node/cluster/peers/peers.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"

@@ -6,7 +6,7 @@
 #include "base/reason.h"
 #include "base/time/clock.h"
 #include "cluster/bus/bus.h"
-#include "cluster/bus/link_latency.h"
+#include "cluster/bus/bus_link.h"
 #include "cluster/raft/consensus.h"
 #include "node/cluster/member/clock_judge.h"
 #include "node/cluster/member/members.h"

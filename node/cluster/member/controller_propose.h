@@ -13,7 +13,7 @@ void controller_propose(struct controller *c, enum change_kind kind, const void 
                         propose_cb cb, void *arg);
 
 /* Like controller_propose(), but record @author as the author of the change
- * (store/change_author.h). */
+ * (store/author.h). */
 void controller_propose_by(struct controller *c, const char *author, enum change_kind kind,
                            const void *body, propose_cb cb, void *arg);
 

@@ -28,7 +28,7 @@ struct member_parts {
     /* Return true if packets to node @id are relayed by another node. If this pointer is NULL, no
      * packets are relayed. */
     bool (*is_relayed)(struct daemon *d, int64_t id);
-    /* Fill the empty @ret (detect_container_net_cutoff.h) with the nodes that do not answer pings.
+    /* Fill the empty @ret (unreachable.h) with the nodes that do not answer pings.
      * If this pointer is NULL, this node sends no pings. */
     void (*report_pings)(const void *pings, struct ping_report *ret);
     const void *pings; /* the first argument of report_pings() */

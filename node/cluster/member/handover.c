@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/time/clock.h"
-#include "cluster/bus/link_latency.h"
+#include "cluster/bus/bus_link.h"
 #include "cluster/raft/consensus.h"
 #include "node/cluster/member/members.h"
 #include "node/common/controller.h"

@@ -25,7 +25,7 @@ struct heartbeat;
 
 enum {
     HEARTBEAT_MS = 500,
-    HEARTBEAT_TTL_MS = 2500, /* plus the slack of the link (link.h) */
+    HEARTBEAT_TTL_MS = 2500, /* plus the slack of the link (wg_link.h) */
 };
 
 /* Begin: everything happens on the loop of the daemon. */

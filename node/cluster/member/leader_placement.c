@@ -2,15 +2,15 @@
 #include "node/cluster/member/leader_placement.h"
 
 #include "base/log.h"
-#include "cluster/bus/link_latency.h"
+#include "cluster/bus/bus_link.h"
 #include "cluster/raft/consensus.h"
-#include "cluster/raft/slow_link_timeouts.h"
+#include "cluster/raft/pace.h"
 #include "node/cluster/member/clocks.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/heartbeat.h"
-#include "node/cluster/member/leader_latency.h"
+#include "node/cluster/member/nearness.h"
 #include "node/cluster/member/space.h"
-#include "node/cluster/peers/node_display_name.h"
+#include "node/cluster/peers/node_label.h"
 #include "node/common/daemon.h"
 #include "store/node/node_limit.h"
 
@@ -26,7 +26,7 @@ static size_t list_nodes(const struct daemon *d, struct consensus_member nodes[C
 /* -1 without a majority. */
 static int64_t own_distance_ms(struct daemon *d)
 {
-    int64_t distance_ms = consensus_majority_rtt_ms(d->consensus);
+    int64_t distance_ms = pace_majority_rtt_ms(d->consensus);
     if (distance_ms < 0 || !d->member->is_relayed)
         return distance_ms;
     struct consensus_member nodes[CLUSTER_NODES_MAX];

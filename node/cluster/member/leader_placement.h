@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * leader_placement - moves the leadership to a node with low latency to the majority, as
- * leader_latency.h decides.
+ * nearness.h decides.
  *
  * Followers report their "distance", which is their round-trip time to a majority, in their
  * heartbeats. Nodes with a release before 0.10.0 do not report it, so this module never hands the

@@ -7,23 +7,23 @@
 #include "base/log.h"
 #include "base/time/clock.h"
 #include "cluster/bus/bus.h"
-#include "cluster/bus/link_latency.h"
+#include "cluster/bus/bus_link.h"
 #include "cluster/raft/consensus.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/detect_own_removal.h"
 #include "node/cluster/member/feature_level.h"
 #include "node/cluster/member/heartbeat.h"
 #include "node/cluster/member/introduce.h"
-#include "node/cluster/member/leader_latency.h"
 #include "node/cluster/member/leader_placement.h"
+#include "node/cluster/member/nearness.h"
 #include "node/cluster/member/propose.h"
 #include "node/cluster/member/recovered.h"
 #include "node/cluster/peers/addresses.h"
 #include "node/cluster/peers/daemon_state_for_peers.h"
-#include "node/cluster/peers/node_display_name.h"
+#include "node/cluster/peers/node_label.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/common/read_os_image_status.h"
+#include "node/common/os_image.h"
 #include "runtime/container/oci/oci.h"
 #include "store/level.h"
 #include "store/node/node_labels.h"
@@ -237,7 +237,7 @@ static void describe(struct members *m)
         free(merged.name);
         merged.name = str_copy(row.name);
     }
-    node_keep_assigned(&merged, &row);
+    node_labels_keep_assigned(&merged, &row);
     merged.cut_off = row.cut_off;
     merged.raft_id = row.raft_id;
     merged.availability = row.availability;

@@ -44,7 +44,7 @@ void propose_change(struct propose *p, enum change_kind kind, const void *body,
                     const unsigned char *request_id, int64_t timeout_ms, propose_cb cb, void *arg);
 
 /* As propose_change(), with the node's own rights, and recorded as made by @author
- * (store/change_author.h): a caller whose rights were checked before, or an automatic action. */
+ * (store/author.h): a caller whose rights were checked before, or an automatic action. */
 void propose_change_by(struct propose *p, const char *author, enum change_kind kind,
                        const void *body, int64_t timeout_ms, propose_cb cb, void *arg);
 

@@ -8,7 +8,7 @@
  * goes on by itself once there is room again. Nothing of this is in the log: members say it in
  * their heartbeats.
  *
- * The task that has filled the disk takes whatever is freed, so what is set aside (disk_reserve.h)
+ * The task that has filled the disk takes whatever is freed, so what is set aside (reserve.h)
  * is released only like this:
  *
  *  - The log gets what it needs, when it needs it. So the daemon starts on a full disk.
@@ -19,7 +19,7 @@
  *    to take changes again.
  *  - A move of a volume off this node and a prune of backups are how a user gets room, so the node
  *    takes changes while they last. This is called "relief".
- *  - The records of volumes (data_loss_record.h) get a step when they need it.
+ *  - The records of volumes (identity_record.h) get a step when they need it.
  *
  * Loop thread.
  */

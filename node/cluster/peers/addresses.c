@@ -8,7 +8,7 @@
 #include "cluster/bus/bus.h"
 #include "cluster/pki/identity.h"
 #include "node/cluster/peers/book.h"
-#include "node/cluster/peers/node_display_name.h"
+#include "node/cluster/peers/node_label.h"
 #include "node/cluster/peers/peers.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"

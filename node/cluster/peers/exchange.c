@@ -3,10 +3,10 @@
 
 #include "base/base.h"
 #include "cluster/bus/bus.h"
-#include "cluster/bus/link_latency.h"
+#include "cluster/bus/bus_link.h"
 #include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
-#include "node/cluster/peers/node_display_name.h"
+#include "node/cluster/peers/node_label.h"
 #include "node/common/daemon.h"
 
 #include <pthread.h>

@@ -19,7 +19,7 @@
 
 #include "base/err.h"
 #include "base/record/record.h"
-#include "node/cluster/peers/site_distance.h"
+#include "node/cluster/peers/distance.h"
 
 struct daemon;
 struct exchange;

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/net/netip.h"
 #include "cluster/address.h"
-#include "cluster/bus/link_latency.h"
+#include "cluster/bus/bus_link.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 

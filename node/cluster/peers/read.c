@@ -15,9 +15,9 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "cluster/bus/link_latency.h"
+#include "cluster/bus/bus_link.h"
 #include "cluster/raft/consensus.h"
-#include "cluster/raft/slow_link_timeouts.h"
+#include "cluster/raft/pace.h"
 #include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
 #include "node/common/controller.h"
@@ -270,7 +270,7 @@ struct read_barrier *read_barrier_new(struct daemon *d)
 /* A read crosses the link to the leader, and the leader's links to a majority. */
 static int64_t slack_ms(const struct daemon *d)
 {
-    int64_t majority_ms = consensus_majority_rtt_ms(d->consensus);
+    int64_t majority_ms = pace_majority_rtt_ms(d->consensus);
     return bus_link(d->bus, consensus_leader(d->consensus)).slack_ms +
            (majority_ms > 0 ? MAJORITY_RTTS * majority_ms : 0);
 }

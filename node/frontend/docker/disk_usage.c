@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `docker system df`, of all nodes that are up. An image counts once, however many have it. */
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/common/typed_json.h"
-#include "node/frontend/docker/container/container.h"
-#include "node/frontend/docker/image/images.h"
-#include "node/frontend/docker/swarm/volumes.h"
+#include "node/frontend/docker/common/swarm_json.h"
+#include "node/frontend/docker/container/container_internal.h"
+#include "node/frontend/docker/image/docker_images.h"
+#include "node/frontend/docker/swarm/docker_volumes.h"
 
 /* In the catalog, @result has the volumes, and @at counts the nodes that still measure theirs. */
 
@@ -20,7 +20,7 @@ static void on_containers(struct docker_request *q, const struct docker_containe
         const char *status = docker_container_status(q->daemon, &all[i]);
         json_array_append_new(containers,
                               json_pack("{ss s[s+] so sI ss ss so}", "Id", all[i].id, "Names", "/",
-                                        all[i].name, "Image", docker_text(all[i].spec.image),
+                                        all[i].name, "Image", docker_json_text(all[i].spec.image),
                                         "Created", (json_int_t)all[i].task.created_ms / 1000,
                                         "State", status, "Status", status, "Labels",
                                         docker_container_labels(q->daemon, &all[i])));
@@ -28,24 +28,24 @@ static void on_containers(struct docker_request *q, const struct docker_containe
     }
     for (size_t i = 0; i < json_array_size(images); i++) {
         json_t *image = json_array_get(images, i);
-        bytes += docker_int(image, "Size");
-        swarm_put(image, "SharedSize", json_integer(0)); /* each is counted whole */
+        bytes += docker_json_int(image, "Size");
+        swarm_json_put(image, "SharedSize", json_integer(0)); /* each is counted whole */
     }
-    docker_answer(q, 200,
-                  json_pack("{sI so so sO s[]}", "LayersSize", bytes, "Images", images,
-                            "Containers", containers, "Volumes", c->result, "BuildCache"));
+    docker_request_answer(q, 200,
+                          json_pack("{sI so so sO s[]}", "LayersSize", bytes, "Images", images,
+                                    "Containers", containers, "Volumes", c->result, "BuildCache"));
 }
 
 static void answered(struct docker_request *q)
 {
     if (--((struct docker_catalog *)q->state)->at == 0)
-        docker_list_measured(q, on_containers);
+        docker_container_list_measured(q, on_containers);
 }
 
 static void set_usage(json_t *volume, int64_t bytes, size_t users)
 {
-    swarm_put(volume, "UsageData",
-              json_pack("{sI si}", "Size", (json_int_t)bytes, "RefCount", (int)users));
+    swarm_json_put(volume, "UsageData",
+                   json_pack("{sI si}", "Size", (json_int_t)bytes, "RefCount", (int)users));
 }
 
 static void on_volumes(struct docker_request *q, const struct err *err, const void *reply,
@@ -56,7 +56,7 @@ static void on_volumes(struct docker_request *q, const struct err *err, const vo
     (void)arg;
     for (size_t k = 0; !err && k < json_array_size(c->result); k++) {
         json_t *json = json_array_get(c->result, k);
-        const char *name = docker_string(json, "Name");
+        const char *name = docker_json_string(json, "Name");
         for (size_t i = 0; i < list->volumes_n; i++) {
             const struct volume_info *v = &list->volumes[i];
             if (v->home && str_equal(v->name, name))
@@ -73,12 +73,12 @@ static void measure_volumes(struct docker_request *q)
     json_array_extend(c->result, volumes);
     for (size_t i = 0; i < json_array_size(volumes); i++) {
         json_t *json = json_array_get(volumes, i);
-        set_usage(json, *docker_string(json, "Status.Node") ? -1 : 0, 0); /* -1: not known */
+        set_usage(json, *docker_json_string(json, "Status.Node") ? -1 : 0, 0); /* -1: not known */
     }
     c->at = c->nodes_n + 1;
     for (size_t i = 0; i < c->nodes_n; i++)
-        docker_call(q, "volume.list", &(struct volume_request){.node = c->nodes[i].name},
-                    on_volumes, NULL);
+        docker_request_call(q, "volume.list", &(struct volume_request){.node = c->nodes[i].name},
+                            on_volumes, NULL);
     answered(q);
 }
 

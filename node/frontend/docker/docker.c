@@ -3,9 +3,9 @@
 
 #include "base/fs/file.h"
 #include "base/log.h"
-#include "node/frontend/docker/common/internal.h"
-#include "node/frontend/docker/common/task_image_cache.h"
-#include "node/frontend/web/server_names_and_cert.h"
+#include "node/frontend/docker/common/docker_internal.h"
+#include "node/frontend/docker/common/docker_task_images.h"
+#include "node/frontend/web/server_name.h"
 #include "node/task/docker_socket.h"
 
 #include <errno.h>
@@ -143,9 +143,9 @@ void docker_free(struct docker *docker)
         return;
     while (docker->requests) {
         if (docker->requests->events.on_close)
-            docker_abort(docker->requests);
+            docker_request_abort(docker->requests);
         else
-            docker_refuse(docker->requests, 503, "this node is shutting down");
+            docker_request_refuse(docker->requests, 503, "this node is shutting down");
     }
     if (docker->socket)
         http_stop(docker->socket);

@@ -3,7 +3,7 @@
  * docker - Docker's Engine API for the whole cluster, at docker.sock in the run directory.
  *
  * This server only translates: it reads the cluster's state and calls Wherry's own API methods with
- * the client's rights. Each kind of object has a file with a table of routes (request.h).
+ * the client's rights. Each kind of object has a file with a table of routes (docker_request.h).
  *
  * Over TLS, a client's certificate carries a cluster token, which decides the client's role and
  * when its access expires or is revoked. That requires TLS 1.3, where certificates are encrypted.

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* This node and its cluster: `docker info`, `docker swarm`. */
 #include "base/net/netip.h"
-#include "node/frontend/docker/common/find_container.h"
+#include "node/frontend/docker/common/docker_container.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/frontend/docker/common/typed_json.h"
-#include "node/frontend/docker/image/cluster_images.h"
+#include "node/frontend/docker/common/swarm_json.h"
+#include "node/frontend/docker/image/docker_catalog.h"
 #include "node/security/auth/visible_rows.h"
 #include "runtime/runtime.h"
 #include "scheduler/placement/filter.h"
@@ -26,8 +26,8 @@ static json_t *cluster_json(struct daemon *d)
                         "default", "Labels", "Orchestration", "TaskHistoryRetentionLimit", 0,
                         "Raft", "Dispatcher", "CAConfig", "TaskDefaults", "EncryptionConfig",
                         "AutoLockManagers", c.keys.locked, "TLSInfo", "TrustRoot",
-                        docker_text(c.ca), "RootRotationInProgress", *str_or_empty(c.ca_old),
-                        "DefaultAddrPool", docker_text(c.pool)));
+                        docker_json_text(c.ca), "RootRotationInProgress", *str_or_empty(c.ca_old),
+                        "DefaultAddrPool", docker_json_text(c.pool)));
     return json;
 }
 
@@ -69,8 +69,8 @@ static json_t *machine_json(struct daemon *d)
         json_sprintf("Wherry %s on Linux", self.version), "OSType", "linux", "Architecture",
         machine.machine, "KernelVersion", machine.release, "NCPU",
         (json_int_t)(self.cpu_milli + 999) / 1000, "MemTotal", (json_int_t)self.memory_bytes,
-        "Labels", labels, "DockerRootDir", docker_text(d->data_dir), "SystemTime",
-        docker_time(daemon_now_ms(d)), "CgroupVersion",
+        "Labels", labels, "DockerRootDir", docker_json_text(d->data_dir), "SystemTime",
+        docker_json_time(daemon_now_ms(d)), "CgroupVersion",
         d->runtime && strchr(runtime_cgroup_mode(d->runtime), '2') ? "2" : "1");
     json_object_update_new(
         json,
@@ -88,7 +88,7 @@ static json_t *machine_json(struct daemon *d)
         str_copy(str_or_empty(pair_get(self.labels, self.labels_n, NODE_LABEL_RUNTIMES)));
     for (char *rest, *name = strtok_r(runtimes, ", ", &rest); name;
          name = strtok_r(NULL, ", ", &rest))
-        json_object_set_new(docker_get(json, "Runtimes"), name, json_object());
+        json_object_set_new(docker_json_get(json, "Runtimes"), name, json_object());
     return json;
 }
 
@@ -104,7 +104,7 @@ static void answer_info(struct docker_request *q, int containers, int running, i
                                            "ContainersStopped", containers - running - paused,
                                            "Images", (int)json_object_size(images), "Swarm",
                                            swarm_json(q->daemon)));
-    docker_answer(q, 200, json);
+    docker_request_answer(q, 200, json);
 }
 
 static void on_containers(struct docker_request *q, const struct docker_container *all, size_t n)
@@ -120,7 +120,7 @@ static void on_containers(struct docker_request *q, const struct docker_containe
 
 static void on_images(struct docker_request *q)
 {
-    docker_list(q, on_containers);
+    docker_container_list_all(q, on_containers);
 }
 
 static void count_from_state(struct docker_request *q)
@@ -138,7 +138,7 @@ static void count_from_state(struct docker_request *q)
 static void info(struct docker_request *q)
 {
     docker_catalog_new(q);
-    docker_after(q, 0, COUNT_MS, count_from_state);
+    docker_request_after(q, 0, COUNT_MS, count_from_state);
     if (q->caller.token.stacks_n > 0) /* such a token sees no images */
         on_images(q);
     else
@@ -150,8 +150,8 @@ static void swarm(struct docker_request *q)
 {
     static const char advice[] = "(none: see 'wherry token --help' and 'wherry node join --help')";
     json_t *json = cluster_json(q->daemon);
-    swarm_put(json, "JoinTokens", json_pack("{ss ss}", "Worker", advice, "Manager", advice));
-    docker_answer(q, 200, json);
+    swarm_json_put(json, "JoinTokens", json_pack("{ss ss}", "Worker", advice, "Manager", advice));
+    docker_request_answer(q, 200, json);
 }
 
 static void membership(struct docker_request *q)
@@ -160,18 +160,18 @@ static void membership(struct docker_request *q)
         {"init", "cluster init"},  {"join", "node join"},     {"leave", "node leave"},
         {"update", "cluster set"}, {"unlock", "node unlock"}, {"unlockkey", "cluster lock"}};
     if (q->daemon->waiters && (str_equal(q->name, "init") || str_equal(q->name, "join"))) {
-        docker_refuse(q, 503,
-                      "This node is already part of a swarm: it belongs to a Wherry cluster");
+        docker_request_refuse(
+            q, 503, "This node is already part of a swarm: it belongs to a Wherry cluster");
         return;
     }
     for (size_t i = 0; i < ARRAY_SIZE(commands); i++)
         if (str_equal(q->name, commands[i][0])) {
-            docker_refuse(q, 501,
-                          "the cluster cannot be managed through the Docker API: use 'wherry %s'",
-                          commands[i][1]);
+            docker_request_refuse(
+                q, 501, "the cluster cannot be managed through the Docker API: use 'wherry %s'",
+                commands[i][1]);
             return;
         }
-    docker_refuse(q, 404, "page not found");
+    docker_request_refuse(q, 404, "page not found");
 }
 
 const struct docker_route docker_info_routes[] = {

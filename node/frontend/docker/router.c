@@ -3,13 +3,13 @@
  * caller's rights, waits for a current state and finds the container. */
 #include "cluster/raft/consensus.h"
 #include "node/api/api.h"
-#include "node/frontend/docker/common/events.h"
-#include "node/frontend/docker/common/filters.h"
-#include "node/frontend/docker/common/find_container.h"
-#include "node/frontend/docker/common/internal.h"
-#include "node/frontend/docker/common/read_only_socket.h"
+#include "node/frontend/docker/common/docker_container.h"
+#include "node/frontend/docker/common/docker_event.h"
+#include "node/frontend/docker/common/docker_filter.h"
+#include "node/frontend/docker/common/docker_internal.h"
+#include "node/frontend/docker/common/docker_viewer.h"
 #include "node/frontend/docker/common/routes.h"
-#include "node/security/auth/unix_socket_peer_user.h"
+#include "node/security/auth/unix_user.h"
 
 #include <ctype.h>
 
@@ -106,9 +106,9 @@ static void handle(struct docker_request *q)
     if (!docker_viewer_allows(q, verb))
         docker_viewer_refuse(q);
     else if (rights_check_verb(&q->caller, verb, &err) < 0)
-        docker_fail(q, &err);
+        docker_request_fail(q, &err);
     else if (q->route->flags & DOCKER_CONTAINER)
-        docker_find(q, q->name, q->route->handler);
+        docker_container_find(q, q->name, q->route->handler);
     else
         q->route->handler(q);
 }
@@ -119,7 +119,7 @@ static void on_fresh(struct docker_request *q, const struct err *err, const void
     (void)reply;
     (void)arg;
     if (err && (!q->daemon->waiters || err->code == ERR_DENIED))
-        docker_fail(q, err);
+        docker_request_fail(q, err);
     else
         handle(q);
 }
@@ -133,12 +133,13 @@ static void on_admitted(struct docker_request *q, const struct err *err, const v
     (void)reply;
     (void)arg;
     if (err && err->code == ERR_DENIED)
-        docker_refuse(q, 403,
-                      "this certificate is unknown, expired or revoked: run 'wherry docker cert' "
-                      "to create a new one");
+        docker_request_refuse(
+            q, 403,
+            "this certificate is unknown, expired or revoked: run 'wherry docker cert' "
+            "to create a new one");
     else if (err || caller_from_token(q->daemon->store, token, daemon_now_ms(q->daemon), &q->caller,
                                       &why) < 0)
-        docker_fail(q, err ? err : &why);
+        docker_request_fail(q, err ? err : &why);
     else
         handle(q);
 }
@@ -152,13 +153,13 @@ static void admit(struct docker_request *q)
         unix_user_describe(http_local_socket(q->http), d->name, q->caller.name,
                            sizeof(q->caller.name));
     if (d->stopping)
-        docker_refuse(q, 503, "this node is shutting down");
+        docker_request_refuse(q, 503, "this node is shutting down");
     else if (!q->caller.trusted)
-        docker_call(q, "cluster.inspect", NULL, on_admitted, NULL);
+        docker_request_call(q, "cluster.inspect", NULL, on_admitted, NULL);
     else if ((q->route->flags & DOCKER_ANYTIME) || (d->waiters && !consensus_leader(d->consensus)))
         handle(q);
     else /* for its read barrier */
-        docker_call(q, "cluster.inspect", NULL, on_fresh, NULL);
+        docker_request_call(q, "cluster.inspect", NULL, on_fresh, NULL);
 }
 
 static void serve(struct docker_request *q)
@@ -171,10 +172,10 @@ static void serve(struct docker_request *q)
     http_add_header(r, "Docker-Experimental", "false");
     q->route = find_route(r, &q->name);
     if (!q->route)
-        docker_refuse(q, 404, "page not found");
+        docker_request_refuse(q, 404, "page not found");
     else if (read_version(q, &err) < 0 || read_body(q, &err) < 0 ||
-             docker_filters_parse(docker_query(q, "filters"), &q->filters, &err) < 0)
-        docker_fail(q, &err);
+             docker_filter_parse(docker_request_query(q, "filters"), &q->filters, &err) < 0)
+        docker_request_fail(q, &err);
     else
         admit(q);
 }

@@ -4,26 +4,27 @@
 
 static void no_plugins(struct docker_request *q)
 {
-    docker_answer(q, 200, json_array());
+    docker_request_answer(q, 200, json_array());
 }
 
 static void plugins(struct docker_request *q)
 {
-    docker_refuse(q, str_equal(http_method(q->http), "GET") ? 404 : 501,
-                  "plugins are not supported: networking, NFS volumes and logging are built in");
+    docker_request_refuse(
+        q, str_equal(http_method(q->http), "GET") ? 404 : 501,
+        "plugins are not supported: networking, NFS volumes and logging are built in");
 }
 
 static void checkpoints(struct docker_request *q)
 {
-    docker_refuse(
+    docker_request_refuse(
         q, 501,
         "checkpoints are not supported through this API: use 'wherry container checkpoint'");
 }
 
 static void websocket(struct docker_request *q)
 {
-    docker_refuse(q, 501,
-                  "attaching over WebSocket is not supported: use POST /containers/ID/attach");
+    docker_request_refuse(
+        q, 501, "attaching over WebSocket is not supported: use POST /containers/ID/attach");
 }
 
 const struct docker_route docker_missing_routes[] = {

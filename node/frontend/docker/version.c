@@ -10,7 +10,7 @@ static void ping(struct docker_request *q)
     buf_puts(&body, "OK");
     http_add_header(q->http, "Builder-Version", "1");
     http_add_header(q->http, "Swarm", q->daemon->waiters ? "active/manager" : "inactive");
-    docker_answer_bytes(q, 200, "text/plain; charset=utf-8", &body);
+    docker_request_answer_bytes(q, 200, "text/plain; charset=utf-8", &body);
 }
 
 /* Tools compare Version with Docker's releases, so ours is a component. */
@@ -30,7 +30,7 @@ static void version(struct docker_request *q)
                   "Engine", "Version", DOCKER_ENGINE_VERSION, "Details", details, "Name", "Wherry",
                   "Version", self.version, "Details");
     json_object_update(all, details);
-    docker_answer(q, 200, all);
+    docker_request_answer(q, 200, all);
 }
 
 const struct docker_route docker_version_routes[] = {

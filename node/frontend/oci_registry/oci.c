@@ -9,7 +9,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/frontend/oci_registry/oci_internal.h"
-#include "node/security/auth/unix_socket_peer_user.h"
+#include "node/security/auth/unix_user.h"
 
 enum {
     WAITING_MAX_BYTES = 512 << 10, /* of a body, while the disk is busy with the piece before */

@@ -14,9 +14,9 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "node/frontend/http/http.h"
-#include "node/image/registry/blob_holders.h"
+#include "node/image/registry/holders.h"
 #include "runtime/image/image_upload.h"
-#include "store/pushed_image.h"
+#include "store/pushed.h"
 
 struct oci_request;
 

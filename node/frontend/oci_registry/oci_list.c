@@ -14,7 +14,7 @@ void oci_read_rows(struct oci_request *q, char mark)
 {
     cleanup_free char *prefix = str_printf("%s%c", q->repository, mark);
     record_free_list(&pushed_type, q->rows, q->rows_n);
-    store_pushed(q->daemon->store, prefix, &q->rows, &q->rows_n);
+    pushed_list(q->daemon->store, prefix, &q->rows, &q->rows_n);
 }
 
 /* By bytes, as other registries sort and as clients expect it when they ask for the next page. */
@@ -67,7 +67,7 @@ void oci_tags(struct oci_request *q)
 
 void oci_catalog(struct oci_request *q)
 {
-    store_pushed(q->daemon->store, "", &q->rows, &q->rows_n);
+    pushed_list(q->daemon->store, "", &q->rows, &q->rows_n);
     cleanup_free const char **names = mem_alloc(q->rows_n, sizeof(*names));
     for (size_t i = 0; i < q->rows_n; i++) {
         char *rest = q->rows[i].name, *name = strsep(&rest, "@");

@@ -8,8 +8,8 @@
 #include "node/common/daemon.h"
 #include "node/frontend/session/container_target.h"
 #include "node/security/auth/egress_rights.h"
+#include "node/security/auth/isolation.h"
 #include "node/security/auth/visible_rows.h"
-#include "node/security/auth/vm_isolation_rules.h"
 
 enum {
     START_MS = 75000, /* an OCI runtime may take that long on a machine that is short of all */

@@ -60,7 +60,7 @@ static int start_exec(struct start_job *job)
         return err_set(&job->err, ERR_EXISTS, "this name is in use by another command");
     if (known)
         return 0;
-    if (container_use(job->runtime, job->container, &job->err) < 0)
+    if (idle_sleep_use(job->runtime, job->container, &job->err) < 0)
         return job->err.code;
     return exec_start(job->runtime, job->container, job->name, &spec, &job->err);
 }
@@ -83,7 +83,7 @@ static void connect_exec(struct start_job *job)
 static void connect_container(struct start_job *job)
 {
     struct container_state state;
-    if (container_use(job->runtime, job->container, &job->err) < 0 ||
+    if (idle_sleep_use(job->runtime, job->container, &job->err) < 0 ||
         container_state(job->runtime, job->container, &state, &job->err) < 0)
         return;
     job->run = state.run;

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/net/netip.h"
 #include "node/frontend/http/http.h"
-#include "node/frontend/web/server_names_and_cert.h"
+#include "node/frontend/web/server_name.h"
 
 /* By plain HTTP a page can ask its own site without Origin, Referer and Sec-Fetch-Site. It can
  * change Accept-Language, but not leave it out. Node's fetch() sends that too, together with

@@ -20,7 +20,7 @@
 #include "node/monitor/status/offsite_report.h"
 #include "node/network/ingress/traffic_log.h"
 #include "node/security/auth/rights.h"
-#include "node/storage/usage/enforce_disk_quotas.h"
+#include "node/storage/usage/disk_watch.h"
 #include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netsync.h"
@@ -479,7 +479,8 @@ static void list_containers(struct measuring *m)
     m->containers = mem_alloc(n, sizeof(*m->containers));
     for (const struct agent_view *a = agents; a; a = a->next) {
         struct measured *c = &m->containers[m->n];
-        if ((!agent_is_running(a) || (a->ending && a->phase == AGENT_STOP)) && !sleep_is_hidden(a))
+        if ((!agent_view_is_running(a) || (a->ending && a->phase == AGENT_STOP)) &&
+            !sleep_is_hidden(a))
             continue;
         c->sleeping = sleep_is_resting(a);
         memcpy(c->id, a->id, sizeof(c->id));

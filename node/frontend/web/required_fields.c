@@ -48,7 +48,7 @@ static const struct {
     {"stack.deploy", missing_in_deploy},
 };
 
-int required_check(const char *method, const struct http_request *r, struct err *err)
+int required_fields_check(const char *method, const struct http_request *r, struct err *err)
 {
     for (size_t i = 0; i < ARRAY_SIZE(methods); i++) {
         if (!str_equal(methods[i].method, method))

@@ -13,6 +13,6 @@ struct http_request;
 
 /* Return ERR_INVALID, naming the field, if @r lacks a number that the API method @method requires.
  * Otherwise return 0. */
-int required_check(const char *method, const struct http_request *r, struct err *err);
+int required_fields_check(const char *method, const struct http_request *r, struct err *err);
 
 #endif

@@ -16,11 +16,11 @@
 #include "node/frontend/web/csrf.h"
 #include "node/frontend/web/git_webhook.h"
 #include "node/frontend/web/required_fields.h"
-#include "node/frontend/web/server_names_and_cert.h"
+#include "node/frontend/web/server_name.h"
 #include "node/frontend/web/throttle.h"
 #include "node/network/ingress/routes.h"
 #include "node/security/auth/rights.h"
-#include "node/security/auth/unix_socket_peer_user.h"
+#include "node/security/auth/unix_user.h"
 
 #include <uv.h>
 
@@ -160,7 +160,7 @@ static int read_request(struct http_request *r, const struct verb *verb, void *r
         if (strcmp(name, "stale") != 0 && strcmp(name, "short") != 0)
             rv = put_parameter(verb->request, record, name, value, err);
     if (rv == 0)
-        rv = required_check(verb->name, r, err);
+        rv = required_fields_check(verb->name, r, err);
     if (rv < 0)
         record_release(verb->request, record);
     return rv;

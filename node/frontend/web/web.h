@@ -11,7 +11,7 @@
  *     GET  /readyz           … and its member is in touch with its cluster
  *
  * Who shows a token is its caller; over a unix socket without one the machine itself is. By default
- * it listens on 127.0.0.1:7480, for this machine; other addresses speak TLS (site_certificates.h).
+ * it listens on 127.0.0.1:7480, for this machine; other addresses speak TLS (server_name.h).
  * Loop thread.
  */
 #ifndef WHERRY_NODE_FRONTEND_WEB_WEB_H

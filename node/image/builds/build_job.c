@@ -227,7 +227,7 @@ static const char *find_obstacle(const struct build_job *job)
         return NULL;
     /* Those that run may not have taken their memory yet. */
     const int64_t needed = (int64_t)(running + 1) * MEMORY_EACH;
-    return memory_room_read(job->daemon->runtime).available_bytes < needed
+    return swap_out_read_room(job->daemon->runtime).available_bytes < needed
                ? "memory, which other builds may need, but for at most five minutes"
                : NULL;
 }

@@ -2,7 +2,7 @@
 #include "node/image/builds/build_network.h"
 
 #include "base/base.h"
-#include "base/dockerfile/build_recipe.h"
+#include "base/dockerfile/recipe.h"
 #include "base/list.h"
 #include "base/reason.h"
 #include "store/store.h"

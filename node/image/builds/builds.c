@@ -10,16 +10,16 @@
 #include "node/common/job_pools.h"
 #include "node/image/builds/build_job.h"
 #include "node/image/builds/build_network.h"
-#include "node/security/auth/cluster_network_rights.h"
+#include "node/security/auth/cluster_network.h"
+#include "node/security/auth/isolation.h"
 #include "node/security/auth/rights.h"
 #include "node/security/auth/stack_access.h"
-#include "node/security/auth/vm_isolation_rules.h"
 #include "runtime/builder/builder.h"
 #include "store/level.h"
 #include "store/network/egress.h"
+#include "store/owner.h"
 #include "store/quota/quota_demand.h"
 #include "store/quota/quota_scope.h"
-#include "store/resource_owner.h"
 
 enum {
     LOOK_MS = 25,
@@ -85,7 +85,7 @@ static int fit_quotas(struct store *store, struct build_order *order, struct err
 {
     cleanup_of(quota_cover) struct quota_cover cover;
     const int64_t asked = order->limits.memory_bytes;
-    quota_cover_get(store, order->stack, &cover);
+    quota_scope_cover_get(store, order->stack, &cover);
     for (size_t i = 0; i < cover.quotas_n; i++) {
         const struct stack_quota *quota = &cover.quotas[i];
         const int64_t most = quota->limits.memory_bytes;

@@ -10,7 +10,7 @@
 #include "node/image/local/blobs_get.h"
 
 #include "base/base.h"
-#include "base/delta/chunk_matching.h"
+#include "base/delta/chunks.h"
 #include "base/log.h"
 #include "node/image/local/blob_patch_internal.h"
 #include "node/image/local/blobs.h"

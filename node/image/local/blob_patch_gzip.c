@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* blob_patch_gzip - rebuilds a gzip layer from the tokens of an older one
- * (base/delta/gzip_tokens.h). */
+ * (base/delta/gzip.h). */
 #include "node/image/local/blob_patch_internal.h"
 
 #include "base/base.h"
-#include "base/delta/chunk_matching.h"
-#include "base/delta/gzip_tokens.h"
+#include "base/delta/chunks.h"
+#include "base/delta/gzip.h"
 #include "node/image/local/blobs_get.h"
 #include "runtime/image/image_gzip_tokens.h"
 

@@ -2,7 +2,7 @@
 #include "node/image/local/blob_patch_internal.h"
 
 #include "base/base.h"
-#include "base/delta/chunk_matching.h"
+#include "base/delta/chunks.h"
 #include "node/image/local/blobs.h"
 #include "node/image/local/blobs_get.h"
 

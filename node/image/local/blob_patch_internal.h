@@ -7,7 +7,7 @@
  * blob_patch() rebuilds a blob from an older local blob, and downloads only the differences from
  * the "holder", a node that has it. It works on one "window" at a time, which is a stretch of the
  * blob that fits into a buffer. "Tokens" are a decoded form of gzip data, in which a small change
- * stays small (base/delta/gzip_tokens.h).
+ * stays small (base/delta/gzip.h).
  */
 #ifndef WHERRY_NODE_IMAGE_LOCAL_BLOB_PATCH_INTERNAL_H
 #define WHERRY_NODE_IMAGE_LOCAL_BLOB_PATCH_INTERNAL_H

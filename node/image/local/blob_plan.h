@@ -7,7 +7,7 @@
  * and what it was asked goes to the others. At the end, when nothing is left to ask, a piece that
  * takes long is asked of a second member.
  *
- * Far nodes (node/cluster/peers/site_distance.h) are asked only while no near one is left. Their
+ * Far nodes (node/cluster/peers/distance.h) are asked only while no near one is left. Their
  * pieces queue up on a slow link, so they count as late only when that node has sent nothing for a
  * long time.
  *

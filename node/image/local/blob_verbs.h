@@ -5,9 +5,9 @@
  *     blob.have    who has these blobs whole, or is getting them; the asker may claim them
  *     blob.read    a piece of one; the answer comes on the bulk connection
  *     blob.ranges  the same for many small pieces, end to end
- *     blob.chunks  the same, but the list of the piece's chunks (base/delta/chunk_matching.h)
+ *     blob.chunks  the same, but the list of the piece's chunks (base/delta/chunks.h)
  *     blob.token_chunks, blob.token_ranges
- *                  the last two for the window of its tokens (base/delta/gzip_tokens.h) whose place
+ *                  the last two for the window of its tokens (base/delta/gzip.h) whose place
  * is
  *                  @offset; the chunks are fine ones, and ranges count from the window's start
  *     image.name   what a name stands for there

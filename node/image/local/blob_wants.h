@@ -14,7 +14,7 @@
  *        ▲                  │ yield, outbid    │ end
  *        └──────────────────┴──────────────────┘
  *
- * Only near nodes count (node/cluster/peers/site_distance.h), so each site has its own winner. The
+ * Only near nodes count (node/cluster/peers/distance.h), so each site has its own winner. The
  * same contest decides who fetches a blob that only far nodes have (blob_fetch_once_per_site.c).
  *
  * Nothing of it is kept: it ends with the pull, and who does not answer or makes no progress counts

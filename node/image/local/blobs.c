@@ -2,8 +2,8 @@
 #include "node/image/local/blobs.h"
 
 #include "base/base.h"
-#include "base/delta/chunk_matching.h"
-#include "base/delta/gzip_tokens.h"
+#include "base/delta/chunks.h"
+#include "base/delta/gzip.h"
 #include "node/cluster/peers/exchange.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
@@ -14,7 +14,7 @@
 #include "runtime/common/peers.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image_gzip_tokens.h"
-#include "runtime/image/similar_layer.h"
+#include "runtime/image/image_similar.h"
 
 #include <stdatomic.h>
 
@@ -144,7 +144,8 @@ static void work_chunks(void *arg)
     struct question *q = arg;
     const struct blob_read_request *r = &q->request.read;
     cleanup_buf struct buf list = BUF_INIT;
-    if (image_blob_chunks(q->runtime, r->digest, r->offset, (size_t)r->len, &list, &q->err) == 0)
+    if (image_similar_blob_chunks(q->runtime, r->digest, r->offset, (size_t)r->len, &list,
+                                  &q->err) == 0)
         give(q, &list);
 }
 

@@ -7,11 +7,11 @@
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/image/local/daemon_state_for_images.h"
-#include "node/image/local/sync_deployed_files.h"
+#include "node/image/local/fileset_sync.h"
 #include "runtime/builder/builder.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
-#include "runtime/image/image_pushed_catalog.h"
+#include "runtime/image/image_catalog.h"
 #include "store/spec/pre_start.h"
 
 enum {

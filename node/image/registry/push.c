@@ -13,9 +13,9 @@
 #include "node/common/job_pools.h"
 #include "node/image/local/blobs.h"
 #include "node/image/local/daemon_state_for_images.h"
-#include "node/image/registry/blob_holders.h"
-#include "runtime/image/image_pushed_catalog.h"
-#include "runtime/image/store_pushed_image.h"
+#include "node/image/registry/holders.h"
+#include "runtime/image/image_adopt.h"
+#include "runtime/image/image_catalog.h"
 #include "store/level.h"
 
 enum {
@@ -91,7 +91,7 @@ void push_list(struct api_call *c, const void *request)
     struct pushed *rows;
     size_t n;
     (void)request;
-    store_pushed(c->daemon->store, "", &rows, &n);
+    pushed_list(c->daemon->store, "", &rows, &n);
     struct push_list_reply reply = {.images = mem_alloc(n, sizeof(*reply.images))};
     for (size_t i = 0; i < n; i++)
         if (!strchr(rows[i].name, '@'))
@@ -235,7 +235,7 @@ void push_remove(struct api_call *c, const void *request)
     }
     cleanup_free char *name = image_ref_key(&ref);
     cleanup_free char *repository = str_printf("%s/%s", ref.registry, ref.repository);
-    store_pushed(d->store, repository, &w->rows, &n);
+    pushed_list(d->store, repository, &w->rows, &n);
     for (size_t i = 0; i < n; i++) {
         struct pushed row = w->rows[i];
         if (str_equal(row.name, name) ||

@@ -3,15 +3,15 @@
 #include "node/image/registry/push.h"
 
 #include "base/base.h"
-#include "base/delta/chunk_matching.h"
+#include "base/delta/chunks.h"
 #include "base/digest.h"
 #include "node/cluster/call/call.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/image/registry/blob_holders.h"
+#include "node/image/registry/holders.h"
 #include "runtime/common/peers.h"
+#include "runtime/image/image_similar.h"
 #include "runtime/image/image_upload.h"
-#include "runtime/image/similar_layer.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -69,7 +69,7 @@ static void work_similar(void *arg)
     str_fill(w->old.digest, sizeof(w->old.digest), str_or_empty(r->digest));
     if (image_digest_valid(w->old.digest) ||
         image_similar_layer(rt, str_or_empty(r->name), r->size, &w->old))
-        image_blob_chunks(rt, w->old.digest, r->offset, CHUNKS_WINDOW, &w->data, &w->err);
+        image_similar_blob_chunks(rt, w->old.digest, r->offset, CHUNKS_WINDOW, &w->data, &w->err);
 }
 
 void push_similar(struct api_call *c, const void *request)

@@ -21,10 +21,10 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/image/local/blob_wants.h"
-#include "node/image/registry/blob_holders.h"
+#include "node/image/registry/holders.h"
 #include "runtime/image/format/manifest_summary.h"
+#include "runtime/image/image_adopt.h"
 #include "runtime/image/image_upload.h"
-#include "runtime/image/store_pushed_image.h"
 
 struct commit {
     struct api_call *call;

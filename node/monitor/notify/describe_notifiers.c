@@ -5,8 +5,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
-#include "node/monitor/notify/send_at_most_once.h"
-#include "node/monitor/notify/write_and_send_notification.h"
+#include "node/monitor/notify/delivery.h"
+#include "node/monitor/notify/notification.h"
 #include "node/monitor/status/diagnose.h"
 #include "node/security/trust/notifier_encryption.h"
 
@@ -27,7 +27,7 @@ void notify_describe(const struct notifier *n, int64_t now_ms, struct notifier_i
                                      delivery_is_paused(n, now_ms) ? now_ms : n->delivery.at_ms,
                                  .alerts = n->delivery.alerts,
                                  .alerts_n = n->delivery.alerts_n};
-    if (notifier_check_address(n, &err) == 0 && info.state == DELIVERY_SENDING &&
+    if (notifier_encryption_check_address(n, &err) == 0 && info.state == DELIVERY_SENDING &&
         llabs(now_ms - info.at_ms) >
             SENDING_MAX_MS + (delivery_waits_long(n) ? NOTICE_MAIL_RETRY_TIMEOUT_MS : 0))
         err_set(

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The request that each kind of notifier takes. */
-#include "node/monitor/notify/write_and_send_notification.h"
+#include "node/monitor/notify/notification.h"
 
 #include "base/base.h"
 #include "node/common/http_client.h"

@@ -11,7 +11,7 @@
 #include "node/cluster/member/heartbeat.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/monitor/notify/send_at_most_once.h"
+#include "node/monitor/notify/delivery.h"
 #include "node/monitor/status/diagnose.h"
 
 #include <sys/param.h>

@@ -5,7 +5,7 @@
  *
  * The leader watches. While a message cannot be delivered, the first few other nodes watch too: the
  * leader may lack the key to decrypt the notifier's address, or be unable to reach the notifier.
- * The cluster's state records what was sent (send_at_most_once.h).
+ * The cluster's state records what was sent (delivery.h).
  *
  * Without a leader, nothing can be recorded in the state. In that case the first of the nodes that
  * still reach each other sends the alert, records it in a local file, and later reports the

@@ -8,7 +8,7 @@
 #include "node/cluster/member/clocks.h"
 #include "node/monitor/status/diagnose_encryption.h"
 #include "node/monitor/status/diagnose_os_image.h"
-#include "store/network/ip_families.h"
+#include "store/network/families.h"
 #include "store/replication/replication.h"
 #include "store/storage/cluster_data.h"
 

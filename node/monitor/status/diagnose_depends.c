@@ -2,9 +2,9 @@
 #include "node/monitor/status/diagnose_depends.h"
 
 #include "base/base.h"
-#include "node/monitor/status/diagnose_jobs.h"
+#include "node/monitor/status/diagnose_job.h"
 #include "store/spec/lifecycle.h"
-#include "store/task/task_outdated.h"
+#include "store/task/task_standing.h"
 
 static const struct service *find_service(const struct view *view, const char *stack,
                                           const char *name)
@@ -25,7 +25,7 @@ static bool has_exited(const struct view *view, const struct service *service)
         const struct task *task = &view->tasks[i];
         if (task->service_id != service->id || task->desired == DESIRED_END)
             continue;
-        if (task->state != TASK_COMPLETE || task_is_outdated(service, task))
+        if (task->state != TASK_COMPLETE || task_standing_is_outdated(service, task))
             return false;
         any = true;
     }

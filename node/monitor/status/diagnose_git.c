@@ -3,12 +3,12 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "node/monitor/status/describe_git_sources.h"
 #include "node/monitor/status/diagnose.h"
+#include "node/monitor/status/git_describe.h"
 #include "node/security/auth/rights.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 #include "store/git/undone_release.h"
-#include "store/quota/stop_previews_for_quota.h"
+#include "store/quota/preview_yield.h"
 
 #define KIND "git"
 
@@ -139,7 +139,7 @@ static void judge_stack(struct store *store, const struct git_stack *row, struct
     else if (row->state == GIT_REMOVING)
         diagnose_add(to, REASON_GIT_PREVIEW_STUCK, FINDING_WARNING, KIND, row->name, "",
                      "the removal of this preview is being retried: %s", row->error);
-    else if (rollback && preview_has_yielded(store, row))
+    else if (rollback && preview_yield_is_done(store, row))
         diagnose_add(to, REASON_GIT_DEPLOY_FAILED, FINDING_NOTE, KIND, row->name, "", "%s",
                      rollback);
     else if (row->retries == 0 || !*str_or_empty(source.problem))

@@ -8,9 +8,9 @@
 #include "node/monitor/status/diagnose_restores.h"
 #include "node/monitor/status/offsite_report.h"
 #include "node/security/auth/rights.h"
-#include "store/offsite/offsite_host_paths.h"
-#include "store/offsite/offsite_restore_tests.h"
-#include "store/offsite/storage_not_backed_up.h"
+#include "store/offsite/offsite_drill.h"
+#include "store/offsite/offsite_gaps.h"
+#include "store/offsite/offsite_path.h"
 
 enum {
     NAMES_MAX = 3,
@@ -353,7 +353,7 @@ static void judge_gaps(struct store *store, const struct caller *caller, struct 
     if (g.n > 0)
         diagnose_add(
             to, REASON_BACKUP_LEFT_OUT, FINDING_NOTE, "backup", "backups",
-            offsite_paths_are_wanted(store)
+            offsite_path_any_wanted(store)
                 ? "back that up with another tool, or set 'backup: false' in its service"
                 : "'wherry backup target set --host-paths on' includes the paths that have a home",
             "not backed up: %s", group_names(&g));

@@ -39,7 +39,7 @@ static int64_t judge_nodes(struct store *store, const struct stack_quota *quota,
 
 static void judge(struct store *store, const struct stack_quota *quota, struct health_reply *to)
 {
-    cleanup_free char *title = quota_title(quota->kind, quota->name);
+    cleanup_free char *title = quota_scope_title(quota->kind, quota->name);
     cleanup_free char *raise =
         str_printf("use less, or raise it with 'wherry cluster quota set %s%s'",
                    quota->kind == QUOTA_TOKEN ? "--token " : "", quota->name);
@@ -65,7 +65,7 @@ static void judge(struct store *store, const struct stack_quota *quota, struct h
 void diagnose_quotas(struct store *store, const struct caller *caller, const char *stack,
                      struct health_reply *to)
 {
-    cleanup_free char *only = stack ? quota_stack_of(store, stack) : NULL;
+    cleanup_free char *only = stack ? quota_scope_stack_of(store, stack) : NULL;
     struct stack_quota *quotas;
     size_t n;
     store_list(store, TABLE_STACK_QUOTA, BY_NONE, 0, &quotas, &n);
@@ -73,7 +73,7 @@ void diagnose_quotas(struct store *store, const struct caller *caller, const cha
         bool sees = false;
         for (size_t k = 0; k < quotas[i].stacks_n && !sees; k++)
             sees = caller_sees(caller, quotas[i].stacks[k]);
-        if (sees && (!only || quota_lists(&quotas[i], only)))
+        if (sees && (!only || quota_scope_lists(&quotas[i], only)))
             judge(store, &quotas[i], to);
     }
     record_free_list(&stack_quota_type, quotas, n);

@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "node/monitor/status/diagnose.h"
 #include "node/security/auth/rights.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
 #include "store/offsite/restored_cluster.h"
 #include "store/storage/volume_operation.h"
 
@@ -16,7 +16,7 @@ enum {
 
 struct subject {
     struct store *store;
-    const struct offsite_restore *row;
+    const struct data_operation *row;
     const char *about;
     int64_t idle_ms;      /* 0 for a conversion, which has no times */
     bool cluster_is_held; /* then one finding covers all rows that are held */
@@ -25,7 +25,7 @@ struct subject {
 };
 
 static bool is_visible(struct store *store, const struct caller *caller,
-                       const struct offsite_restore *row)
+                       const struct data_operation *row)
 {
     cleanup_of(volume) struct volume volume = {0};
     cleanup_of(stack) struct stack stack = {0};
@@ -43,8 +43,8 @@ static bool is_node_down(struct store *store, int64_t id)
 static struct health_finding *say_about(const struct subject *s, bool is_failure, const char *level,
                                         const char *advice, const char *what, const char *detail)
 {
-    const struct offsite_restore *row = s->row;
-    const struct operation_words words = offsite_restore_words(row);
+    const struct data_operation *row = s->row;
+    const struct operation_words words = data_operation_words(row);
     return diagnose_add(s->to, is_failure ? words.failure_reason : words.reason, level,
                         row->origin == ORIGIN_BACKUP ? "backup" : "volume", s->about, advice,
                         "its %s %s %s", words.noun, what, detail);
@@ -52,8 +52,8 @@ static struct health_finding *say_about(const struct subject *s, bool is_failure
 
 static void judge_active(const struct subject *s)
 {
-    const struct offsite_restore *row = s->row;
-    cleanup_free char *status = offsite_restore_status(s->store, row);
+    const struct data_operation *row = s->row;
+    cleanup_free char *status = data_operation_status(s->store, row);
     const bool can_give_up =
         row->origin != ORIGIN_CONVERSION || volume_is_converting(s->store, s->about);
     cleanup_free char *advice =
@@ -65,7 +65,7 @@ static void judge_active(const struct subject *s)
     struct health_finding *f;
     if (*str_or_empty(row->error))
         f = say_about(s, true, FINDING_WARNING, advice, "failed and is being retried:", row->error);
-    else if (offsite_restore_waits_for_user(s->store, row))
+    else if (data_operation_waits_for_user(s->store, row))
         f = say_about(s, false, FINDING_NOTE, advice, "is", status);
     else if (is_stuck)
         f = say_about(s, true, FINDING_WARNING, advice, "makes no progress:", status);
@@ -77,7 +77,7 @@ static void judge_active(const struct subject *s)
 
 static void judge_diverged(const struct subject *s)
 {
-    cleanup_free char *status = offsite_restore_status(s->store, s->row);
+    cleanup_free char *status = data_operation_status(s->store, s->row);
     cleanup_free char *advice =
         str_printf("run 'wherry volume restore %s --at latest', which keeps the files as old data, "
                    "or 'wherry volume cancel %s' to go on with them",
@@ -88,7 +88,7 @@ static void judge_diverged(const struct subject *s)
 
 static void judge_failed(const struct subject *s)
 {
-    const struct offsite_restore *row = s->row;
+    const struct data_operation *row = s->row;
     cleanup_of(volume) struct volume volume = {0};
     cleanup_free char *name = offsite_item_volume(s->about);
     cleanup_free char *advice = str_printf(
@@ -104,10 +104,10 @@ static void judge_failed(const struct subject *s)
     diagnose_offer(f, ACTION_CANCEL_RESTORE, (struct action_names){.volume = s->about});
 }
 
-/* diagnose_volume_copies.h reports a conversion that has failed, for as long as that holds. */
+/* diagnose_copies.h reports a conversion that has failed, for as long as that holds. */
 static void judge(const struct subject *s)
 {
-    const struct offsite_restore *row = s->row;
+    const struct data_operation *row = s->row;
     cleanup_free char *awaited = row->survey.begun ? restored_cluster_awaited(s->store, row) : NULL;
     if (awaited)
         diagnose_add(s->to, REASON_RESTORING, FINDING_WARNING, "cluster", "",
@@ -121,14 +121,14 @@ static void judge(const struct subject *s)
         judge_diverged(s);
     else if (row->phase == RESTORE_FAILED && row->origin != ORIGIN_CONVERSION)
         judge_failed(s);
-    else if (offsite_restore_is_active(row) && !(row->phase == RESTORE_HELD && s->cluster_is_held))
+    else if (data_operation_is_active(row) && !(row->phase == RESTORE_HELD && s->cluster_is_held))
         judge_active(s);
 }
 
 void diagnose_restores(struct store *store, const struct caller *caller, int64_t now_ms,
                        struct health_reply *to)
 {
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     size_t n;
     bool any_works = false, is_held = false;
     volume_operations_list(store, &rows, &n);
@@ -145,5 +145,5 @@ void diagnose_restores(struct store *store, const struct caller *caller, int64_t
                                     .cluster_is_held = is_held,
                                     .others_work = any_works && rows[i].percent == 0,
                                     .to = to});
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
 }

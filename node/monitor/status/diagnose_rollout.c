@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "scheduler/rollout/supervise.h"
 #include "store/task/run_once.h"
-#include "store/task/task_outdated.h"
 #include "store/task/task_serving.h"
+#include "store/task/task_standing.h"
 
 #include <sys/param.h>
 
@@ -14,7 +14,7 @@ static const char *next_step_of(const struct service *service, const struct task
 {
     if (task->desired == DESIRED_END)
         return task_is_terminal(task->state) ? NULL : "to stop";
-    if (task_is_outdated(service, task) || task->state == TASK_COMPLETE || task->stopped)
+    if (task_standing_is_outdated(service, task) || task->state == TASK_COMPLETE || task->stopped)
         return NULL;
     if (task->state == TASK_FETCHING)
         return "to pull its image";
@@ -59,8 +59,8 @@ bool diagnose_rollout(const struct view *view, const struct plan *plan,
         if (t->desired != DESIRED_RUN)
             continue;
         tasks++;
-        outdated += task_is_outdated(service, t);
-        updated += !task_is_outdated(service, t) && !next_step_of(service, t);
+        outdated += task_standing_is_outdated(service, t);
+        updated += !task_standing_is_outdated(service, t) && !next_step_of(service, t);
     }
     const int64_t delay_ms = rollout_policy(service)->delay_ms;
     cleanup_buf struct buf text = BUF_INIT;

@@ -5,22 +5,22 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/monitor/status/diagnose_autoscale.h"
+#include "node/monitor/status/diagnose_copies.h"
 #include "node/monitor/status/diagnose_depends.h"
-#include "node/monitor/status/diagnose_jobs.h"
+#include "node/monitor/status/diagnose_files.h"
+#include "node/monitor/status/diagnose_job.h"
 #include "node/monitor/status/diagnose_os_image.h"
-#include "node/monitor/status/diagnose_project_files.h"
-#include "node/monitor/status/diagnose_replica_volumes.h"
 #include "node/monitor/status/diagnose_rollout.h"
-#include "node/monitor/status/diagnose_volume_copies.h"
+#include "node/monitor/status/diagnose_slots.h"
 #include "node/monitor/status/task_condition.h"
 #include "runtime/image/format/image_name.h"
-#include "runtime/image/format/image_tag_version.h"
+#include "runtime/image/format/image_tag.h"
 #include "scheduler/storage/writers.h"
 #include "store/replication/replication.h"
-#include "store/storage/locate_task_data.h"
+#include "store/storage/datasets.h"
 #include "store/task/run_once.h"
-#include "store/task/task_kept_stopped.h"
-#include "store/task/task_outdated.h"
+#include "store/task/task_hold.h"
+#include "store/task/task_standing.h"
 #include "store/task/task_summary.h"
 
 /* One service, looked at. */
@@ -77,7 +77,7 @@ static bool count_task(struct looked *l, const struct task *t)
     }
     if (heir || (condition == CONDITION_AWAY && l->service->spec.mode == MODE_GLOBAL))
         return false;
-    if (task_is_held(t))
+    if (task_hold_applies(t))
         l->held = t;
     if (condition == CONDITION_STARTING && *str_or_empty(t->last_failure))
         l->restarted = t;
@@ -284,7 +284,7 @@ static bool is_paused(const struct service *s)
 static bool has_paused_rollout(const struct looked *l)
 {
     const struct service *s = l->service;
-    return l->failing && !l->waits && !task_is_outdated(s, l->failing) &&
+    return l->failing && !l->waits && !task_standing_is_outdated(s, l->failing) &&
            s->rollout == ROLLOUT_PAUSED && !str_equal(s->rollout_message, CAUSE_MANUAL);
 }
 

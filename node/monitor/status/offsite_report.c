@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "base/list.h"
 #include "node/security/auth/rights.h"
-#include "store/offsite/database_backup_advice.h"
-#include "store/offsite/offsite_host_paths.h"
-#include "store/offsite/offsite_restore_tests.h"
+#include "store/offsite/offsite_advice.h"
+#include "store/offsite/offsite_drill.h"
+#include "store/offsite/offsite_path.h"
 
 enum {
     HOUR_MS = 3600 * 1000,
@@ -281,7 +281,7 @@ static void report_target(struct reporting *r, const struct caller *caller,
     if (r->active_ms >= r->now_ms)
         find_runners(r, items, n);
     for (size_t i = 0; i < n; i++) {
-        if (items[i].kind == OFFSITE_IMAGE || !offsite_target_covers(t, &items[i]) ||
+        if (items[i].kind == OFFSITE_IMAGE || !offsite_path_is_covered(t, &items[i]) ||
             !caller_sees(caller, str_or_empty(items[i].stack)))
             continue;
         struct offsite_job_info job = describe(r, &items[i]);
@@ -314,7 +314,7 @@ void offsite_report(struct store *store, const struct caller *caller, int64_t no
                               .coordinator = coordinator,
                               .caller = caller};
         size_t n = items_n;
-        offsite_drills_add(store, &targets[i], &items, &n);
+        offsite_drill_add(store, &targets[i], &items, &n);
         report_target(&r, caller, items, n, ret);
         while (n > items_n)
             record_release(&offsite_item_type, &items[--n]);

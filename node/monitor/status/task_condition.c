@@ -2,13 +2,13 @@
 #include "node/monitor/status/task_condition.h"
 
 #include "base/base.h"
-#include "base/legacy_errors.h"
+#include "base/legacy_reason.h"
 #include "base/net/hostport.h"
 #include "base/net/netip.h"
 #include "base/reason.h"
 #include "base/text/plural.h"
 #include "scheduler/placement/quota_cap.h"
-#include "store/task/task_kept_stopped.h"
+#include "store/task/task_hold.h"
 #include "store/task/task_summary.h"
 
 static bool is_up(const struct view *view, int64_t node_id)
@@ -70,7 +70,7 @@ static bool is_kept_down(const struct view *view, const struct task *task)
 
 static bool waits_for_storage(const struct task *task)
 {
-    const int reason = legacy_task_reason(task->reason, task->message);
+    const int reason = legacy_reason_of_task(task->reason, task->message);
     return task->state == TASK_WAITING && !task->ready &&
            (reason == REASON_STORAGE_MISSING || reason == REASON_VOLUME_UNAVAILABLE);
 }
@@ -78,7 +78,7 @@ static bool waits_for_storage(const struct task *task)
 static bool has_replaced_storage(const struct task *task)
 {
     return task->state == TASK_RUNNING &&
-           legacy_task_reason(task->reason, task->message) == REASON_STORAGE_REPLACED;
+           legacy_reason_of_task(task->reason, task->message) == REASON_STORAGE_REPLACED;
 }
 
 static bool is_over_disk_quota(const struct task *task)
@@ -96,7 +96,7 @@ enum task_condition task_condition(const struct view *view, const struct task *t
         return CONDITION_AWAY;
     if (waits_for_storage(task))
         return CONDITION_NO_DATA;
-    if (task_is_held(task))
+    if (task_hold_applies(task))
         return CONDITION_STARTING;
     if (is_over_disk_quota(task) || task_cannot_pull(task) || task->health == HEALTH_UNHEALTHY ||
         disabled_network(view, task))
@@ -145,7 +145,7 @@ static int put_cause(const struct view *view, const struct task *task, struct bu
 {
     const char *message = str_or_empty(task->message);
     const struct network *network = disabled_network(view, task);
-    int reason = legacy_task_reason(task->reason, task->message);
+    int reason = legacy_reason_of_task(task->reason, task->message);
     bool over = task->state == TASK_FAILED;
     bool unhealthy = task->health == HEALTH_UNHEALTHY;
     if (waits_for_storage(task) || has_replaced_storage(task) || is_over_disk_quota(task)) {

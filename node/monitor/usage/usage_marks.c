@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "store/deploy/deploy_history.h"
 #include "store/offsite/offsite.h"
-#include "store/resource_owner.h"
-#include "store/storage/replica_volume_location.h"
+#include "store/owner.h"
+#include "store/storage/slot_data.h"
 
 #include <inttypes.h>
 

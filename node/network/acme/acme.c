@@ -6,7 +6,7 @@
 #include "base/time/clock.h"
 #include "cluster/pki/cert.h"
 #include "node/network/acme/jws.h"
-#include "node/network/acme/renewal_times.h"
+#include "node/network/acme/renewal.h"
 
 #include <openssl/evp.h>
 #include <pthread.h>

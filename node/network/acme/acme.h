@@ -15,7 +15,7 @@
 #define WHERRY_NODE_NETWORK_ACME_ACME_H
 
 #include "node/common/http_client.h"
-#include "node/security/trust/site_encryption_key.h"
+#include "node/security/trust/site_keys.h"
 
 #include <jansson.h>
 #include <openssl/types.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Describes certificates for users: in lists, in the status, and for a deploy that cannot get
  * one. */
-#include "node/network/acme/site_certificates.h"
+#include "node/network/acme/sites.h"
 
 #include "base/base.h"
 #include "base/reason.h"

@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "base/net/netip.h"
 #include "base/time/clock.h"
-#include "node/common/run_with_secret_input.h"
+#include "node/common/child.h"
 #include "node/network/acme/acme.h"
 #include "node/network/acme/dns_provider.h"
 

@@ -4,7 +4,7 @@
  * proof is visible.
  *
  *     DNS-01 by our zone   when _acme-challenge.NAME is a CNAME into the zone that the nodes
- *                          serve (challenge_dns_server.h)
+ *                          serve (acme_zone.h)
  *     DNS-01 by the hook   for wildcards, and for names without a public address
  *       or the provider    (dns_provider.h)
  *     HTTP-01              otherwise: HAProxy answers on every node

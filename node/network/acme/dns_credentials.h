@@ -6,7 +6,7 @@
 #ifndef WHERRY_NODE_NETWORK_ACME_DNS_CREDENTIALS_H
 #define WHERRY_NODE_NETWORK_ACME_DNS_CREDENTIALS_H
 
-#include "node/security/trust/site_encryption_key.h"
+#include "node/security/trust/site_keys.h"
 
 /* Parse the untrusted @text, which may be empty, and replace the credentials in @secrets with the
  * result. If a line is invalid, returns ERR_INVALID with the line's number, and @secrets has only

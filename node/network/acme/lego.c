@@ -8,7 +8,7 @@
 #include "node/network/acme/acme.h"
 #include "node/network/acme/dns_credentials.h"
 #include "node/network/acme/dns_provider.h"
-#include "node/network/acme/lego_versions.h"
+#include "node/network/acme/lego_dialect.h"
 #include "runtime/restic/restic_sandbox.h"
 #include "runtime/runtime.h"
 

@@ -9,7 +9,7 @@
 #include "node/network/acme/dns_provider.h"
 #include "node/network/acme/jws.h"
 #include "node/network/acme/lego.h"
-#include "node/network/acme/renewal_times.h"
+#include "node/network/acme/renewal.h"
 
 #include <poll.h>
 #include <sys/param.h>

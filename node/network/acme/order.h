@@ -19,8 +19,8 @@
 #define WHERRY_NODE_NETWORK_ACME_ORDER_H
 
 #include "node/network/acme/dns_lookup.h"
-#include "node/network/acme/parse_and_issue_x509.h"
-#include "node/security/trust/site_encryption_key.h"
+#include "node/network/acme/site_cert.h"
+#include "node/security/trust/site_keys.h"
 
 #include <stdatomic.h>
 

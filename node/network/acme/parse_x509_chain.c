@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Parses certificates that come from outside: from a user, or in a CA's answer. */
-#include "node/network/acme/parse_and_issue_x509.h"
+#include "node/network/acme/site_cert.h"
 
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "cluster/pki/cert.h"
 #include "cluster/pki/seal.h"
-#include "store/network/site_certificates.h"
+#include "store/network/certificate.h"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>

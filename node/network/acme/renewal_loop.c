@@ -12,12 +12,12 @@
 #include "node/cluster/member/shape.h"
 #include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
-#include "node/cluster/peers/node_display_name.h"
+#include "node/cluster/peers/node_label.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/network/acme/certificate_steps_without_ca.h"
-#include "node/network/acme/renewal_times.h"
-#include "node/network/acme/site_certificates.h"
+#include "node/network/acme/cert_work.h"
+#include "node/network/acme/renewal.h"
+#include "node/network/acme/sites.h"
 #include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
 
@@ -68,7 +68,7 @@ struct issuing {
     int64_t next_ms;        /* during a look: when the next is due; 0: never */
 };
 
-void issuing_wake(struct issuing *s)
+void renewal_loop_wake(struct issuing *s)
 {
     controller_wake(s->controller);
 }
@@ -88,7 +88,7 @@ static void work_end(struct work *w)
     cert_work_release(&w->order);
     free(w);
     s->works_n--;
-    issuing_wake(s);
+    renewal_loop_wake(s);
 }
 
 static void on_stored(void *arg, const struct change_result *result)
@@ -253,7 +253,7 @@ static void on_founded(void *arg, const struct change_result *result)
     struct issuing *s = arg;
     s->works_n--;
     if (result->err.code == 0)
-        issuing_wake(s);
+        renewal_loop_wake(s);
 }
 
 static bool is_locked(const struct issuing *s)
@@ -267,7 +267,7 @@ static void on_heir(void *arg, const struct err *failed, const struct reply *rep
     struct status_reply status;
     struct err err;
     s->works_n--;
-    issuing_wake(s);
+    renewal_loop_wake(s);
     if (controller_is_stopped(s->controller) || failed->code != 0 ||
         reply_get_err(reply, &err) < 0 ||
         record_decode(&status_reply_type, reply->body.data, reply->body.len, false, &status, &err) <
@@ -363,12 +363,12 @@ static void on_change(void *self, uint64_t tables)
     struct issuing *s = self;
     (void)tables;
     if (s->daemon->leads)
-        issuing_wake(s);
+        renewal_loop_wake(s);
 }
 
 static void on_leader(void *self)
 {
-    issuing_wake(self);
+    renewal_loop_wake(self);
 }
 
 static void release(void *self)
@@ -390,7 +390,7 @@ static const struct controller_ops ops = {
     .release = release,
 };
 
-struct issuing *issuing_new(struct daemon *d)
+struct issuing *renewal_loop_new(struct daemon *d)
 {
     struct issuing *s = mem_alloc(1, sizeof(*s));
     s->daemon = d;

@@ -16,10 +16,10 @@ struct daemon;
 struct issuing;
 
 /* Create the loop, which does nothing until it is woken. The daemon stops and frees it. */
-struct issuing *issuing_new(struct daemon *d);
+struct issuing *renewal_loop_new(struct daemon *d);
 
 /* Make the loop check all certificates again soon. Call this when the routes, the certificates or
  * the leader have changed. */
-void issuing_wake(struct issuing *issuing);
+void renewal_loop_wake(struct issuing *issuing);
 
 #endif

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "node/network/acme/acme.h"
-#include "node/network/acme/parse_and_issue_x509.h"
-#include "node/network/acme/renewal_times.h"
+#include "node/network/acme/renewal.h"
+#include "node/network/acme/site_cert.h"
 #include "store/network/route.h"
 
 enum {

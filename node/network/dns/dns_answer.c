@@ -5,7 +5,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "node/network/dns/dns_egress.h"
-#include "node/task/agent/task_to_container_spec.h"
+#include "node/task/agent/task_container.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>

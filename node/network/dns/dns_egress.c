@@ -6,7 +6,7 @@
 #include "node/network/dns/dns_refusals.h"
 #include "node/task/agent/agent_view.h"
 #include "node/task/agent/shared_network.h"
-#include "node/task/agent/task_to_container_spec.h"
+#include "node/task/agent/task_container.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netsync.h"
 #include "node/task/reconcile.h"

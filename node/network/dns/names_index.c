@@ -360,7 +360,7 @@ static void rank_tasks(struct names *names, const struct named_service *s, const
         t->placed = is_placed(names, s, &rows[i], rows + end);
         if (t->placed)
             t->earlier = task_specs_earlier(&names->specs, names->store, s->revision, &rows[i]);
-        t->runs = t->placed && task_takes_requests(&rows[i]);
+        t->runs = t->placed && task_serving_takes_requests(&rows[i]);
         t->rank = t->runs ? task_traffic_rank(&rows[i], s->requires_readiness) : TRAFFIC_NEVER;
         best = t->rank < best ? t->rank : best;
     }

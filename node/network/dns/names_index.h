@@ -8,7 +8,7 @@
 #include "node/network/dns/extra_names.h"
 #include "node/network/dns/names.h"
 #include "node/network/dns/tenant_names.h"
-#include "node/task/network/same_site_nodes.h"
+#include "node/task/network/own_site.h"
 #include "node/task/network/task_specs.h"
 #include "store/task/task_serving.h"
 

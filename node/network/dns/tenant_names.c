@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "node/network/dns/names_index.h"
 #include "store/network/dns_claim.h"
-#include "store/resource_owner.h"
+#include "store/owner.h"
 
 #include <strings.h>
 

@@ -3,9 +3,9 @@
 #include "node/network/ingress/haproxy_config.h"
 
 #include "base/base.h"
-#include "node/network/ingress/haproxy_error_response.h"
+#include "node/network/ingress/haproxy_answer.h"
 #include "node/network/ingress/haproxy_forward_auth.h"
-#include "node/network/ingress/haproxy_retry_relay.h"
+#include "node/network/ingress/haproxy_relay.h"
 #include "store/network/ui_site.h"
 
 /* --- who may ask ----------------------------------------------------------------------------- */
@@ -77,7 +77,7 @@ static void put_auth(const struct route *route, size_t number, struct buf *list,
         buf_puts(out, "    http-request deny deny_status 503\n");
         return;
     }
-    haproxy_mark(route->users.data, route->users.len, users);
+    haproxy_config_mark(route->users.data, route->users.len, users);
     buf_printf(list, "userlist u%zu\n", number);
     put_users(route, list, out);
     buf_printf(
@@ -131,7 +131,7 @@ static void put_ui_identity(const struct forward_auth *auth, struct buf *out)
 static void put_page(const struct route *route, size_t number, struct buf *out)
 {
     char page[HAPROXY_MARK];
-    haproxy_mark(route->page.data, route->page.len, page);
+    haproxy_config_mark(route->page.data, route->page.len, page);
     buf_printf(out,
                "    http-error status 503 content-type 'text/html; charset=utf-8'"
                " hdr Retry-After 60 file page-%zu # %s\n",
@@ -193,7 +193,7 @@ static void put_common(const struct route *route, size_t number, struct buf *out
         buf_printf(out, "    timeout server %" PRId64 "ms\n", route->spec->rules.timeout_ms);
 }
 
-bool haproxy_speaks_http2(const struct route *route)
+bool haproxy_config_speaks_http2(const struct route *route)
 {
     for (size_t i = 0; route && i < route->shares_n; i++)
         if (route->shares[i].spec->protocol != ROUTE_HTTP)
@@ -225,11 +225,11 @@ static void put_tasks_backend(const struct route *route, size_t number,
                    servers[i].weight);
 }
 
-void haproxy_put_backend(const struct route *route, size_t number, bool jailed,
-                         const struct haproxy_server *servers, size_t n, struct buf *out)
+void haproxy_config_put_backend(const struct route *route, size_t number, bool jailed,
+                                const struct haproxy_server *servers, size_t n, struct buf *out)
 {
     const struct route_spec *spec = route ? route->spec : NULL;
-    const bool http2 = haproxy_speaks_http2(route);
+    const bool http2 = haproxy_config_speaks_http2(route);
     cleanup_buf struct buf rules = BUF_INIT;
     if (route) {
         if (route->guarded)
@@ -280,7 +280,7 @@ static void describe_server(const struct route_share *share, const struct route_
              task->address, port, protocols[task->protocol],
              task->proxy_protocol ? " send-proxy-v2" : "");
     cleanup_free char *identity = str_printf("%" PRId64 " %s", task->id, server->line);
-    haproxy_mark(identity, strlen(identity), mark);
+    haproxy_config_mark(identity, strlen(identity), mark);
     snprintf(server->name, sizeof(server->name),
              "%.63s.%.63s.%" PRId64 ":%" PRId64 ":%.8s:%" PRId64, share->service->stack,
              share->service->name, task->slot, task->node_id, mark, task->id);
@@ -289,7 +289,7 @@ static void describe_server(const struct route_share *share, const struct route_
     server->weight = task->backup ? haproxy_relay_backup_weight(share->spec) : task->weight;
 }
 
-struct haproxy_server *haproxy_servers(const struct route *route, size_t *ret_n)
+struct haproxy_server *haproxy_config_servers(const struct route *route, size_t *ret_n)
 {
     size_t most = 0, n = 0;
     for (size_t i = 0; i < route->shares_n; i++)

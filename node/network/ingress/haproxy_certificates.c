@@ -55,7 +55,7 @@ int haproxy_sync_certificates(const struct runtime *rt, const struct haproxy_cer
     for (size_t i = 0; i < n; i++) {
         cleanup_secret struct buf old = BUF_INIT;
         char mark[HAPROXY_MARK]; /* a host name can be too long for a file's */
-        haproxy_mark(wanted[i].host, strlen(wanted[i].host), mark);
+        haproxy_config_mark(wanted[i].host, strlen(wanted[i].host), mark);
         cleanup_free char *file = str_printf("%s.pem", mark);
         bool is_listed = strstr(listed.data, file) != NULL;
         bool has = haproxy_read(rt, file, &old);

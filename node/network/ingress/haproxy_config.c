@@ -6,9 +6,9 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/text/base64.h"
-#include "node/network/ingress/haproxy_error_response.h"
+#include "node/network/ingress/haproxy_answer.h"
 #include "node/network/ingress/haproxy_forward_auth.h"
-#include "node/network/ingress/haproxy_retry_relay.h"
+#include "node/network/ingress/haproxy_relay.h"
 #include "store/network/route.h"
 
 #include <sys/param.h>
@@ -150,7 +150,7 @@ static const char to_https[] =
     "    http-request redirect prefix https://%[capture.req.hdr(2)] code 308"
     " if !{ var(txn.scheme) -m str https } { var(txn.to),field(2,|) -m str https }\n";
 
-void haproxy_mark(const void *data, size_t len, char out[HAPROXY_MARK])
+void haproxy_config_mark(const void *data, size_t len, char out[HAPROXY_MARK])
 {
     unsigned char digest[DIGEST_BYTES];
     digest_of(data, len, digest);
@@ -268,8 +268,8 @@ static void put_global(const struct ingress_settings *settings, struct buf *out)
                bytes >> 10);
 }
 
-void haproxy_put_front(const struct routes *routes, const struct haproxy_machine *machine,
-                       struct buf *out)
+void haproxy_config_put_front(const struct routes *routes, const struct haproxy_machine *machine,
+                              struct buf *out)
 {
     const struct ingress_settings *settings = &routes->cluster.ingress;
     buf_printf(out,
@@ -317,7 +317,7 @@ static bool covers_slash(const struct route_spec *route)
 
 /* A request is looked up as HOST PATH "/?", and the longest prefix wins. So "/api/" is not found
  * for /apis, and a key that ends with "/?" is found for one path only. */
-void haproxy_put_route(const struct route *route, size_t number, struct buf *out)
+void haproxy_config_put_route(const struct route *route, size_t number, struct buf *out)
 {
     const char *host = route->spec->host, *path = str_or_empty(route->spec->path);
     cleanup_free char *target = target_of(route, number);
@@ -329,7 +329,8 @@ void haproxy_put_route(const struct route *route, size_t number, struct buf *out
         buf_printf(out, "%s%s//? %s\n", host, path, target);
 }
 
-void haproxy_put_shortcut(const struct route *route, size_t number, bool secure, struct buf *out)
+void haproxy_config_put_shortcut(const struct route *route, size_t number, bool secure,
+                                 struct buf *out)
 {
     const struct route_spec *spec = route->spec;
     if (route->whole_host && !route->paused && !*str_or_empty(spec->redirect) &&

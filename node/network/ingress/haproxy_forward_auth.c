@@ -180,7 +180,7 @@ static void put_check(const struct route *route, bool jailed, struct buf *out)
     const struct forward_auth *auth = &route->spec->rules.forward_auth;
     const char *unless = auth->exempt_n > 0 ? " unless exempt !ambiguous" : "";
     char mark[HAPROXY_MARK];
-    haproxy_mark(route->check, strlen(route->check), mark);
+    haproxy_config_mark(route->check, strlen(route->check), mark);
     for (size_t i = 0; i < auth->exempt_n; i++)
         buf_printf(out, "    acl exempt path '%s'\n    acl exempt path_beg '%s/'\n",
                    auth->exempt[i], auth->exempt[i]);

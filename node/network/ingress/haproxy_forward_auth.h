@@ -4,7 +4,7 @@
  * to a route.
  *
  * In the diagram, rN is the route's backend, tM is the auth service's backend, and the relay is an
- * internal frontend (haproxy_retry_relay.h).
+ * internal frontend (haproxy_relay.h).
  *
  *     backend rN ─ lua.forward_auth ─► relay ─► backend tM ─► a task of the auth service
  *        ├ 2xx: its identity headers go to the task, and its cookies to the client
@@ -13,7 +13,7 @@
  *
  * The check is the one that Traefik and Caddy send, which is what auth services expect: a GET with
  * the client's headers and X-Forwarded-Method, -Proto, -Host and -Uri. The auth service has a route
- * of its own (forward_auth_routes.h), so its tasks are balanced, retried and drained like any
+ * of its own (auth_routes.h), so its tasks are balanced, retried and drained like any
  * others.
  *
  * A plain rule refuses every request that the script has not admitted. So an error in the script,

@@ -6,7 +6,7 @@
 #include "base/base.h"
 #include "base/net/netip.h"
 #include "cluster/address.h"
-#include "node/network/ingress/haproxy_retry_relay.h"
+#include "node/network/ingress/haproxy_relay.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -76,7 +76,7 @@ static int enable_route(const struct runtime *rt, char kind, size_t number,
 {
     size_t n;
     int rv = 0;
-    cleanup_free struct haproxy_server *servers = haproxy_servers(route, &n);
+    cleanup_free struct haproxy_server *servers = haproxy_config_servers(route, &n);
     cleanup_free char *backend = str_printf("%c%zu", kind, number);
     for (size_t i = 0; i < n; i++) {
         struct present *is = NULL;

@@ -4,10 +4,10 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/time/clock.h"
-#include "node/network/ingress/forward_auth_routes.h"
-#include "node/network/ingress/haproxy_error_response.h"
+#include "node/network/ingress/auth_routes.h"
+#include "node/network/ingress/haproxy_answer.h"
 #include "node/network/ingress/haproxy_forward_auth.h"
-#include "node/network/ingress/haproxy_retry_relay.h"
+#include "node/network/ingress/haproxy_relay.h"
 #include "node/network/ingress/traffic_log.h"
 #include "runtime/common/stale_code.h"
 
@@ -85,8 +85,8 @@ static struct haproxy_backend backend_for(const struct route *route)
 {
     struct haproxy_backend backend = {.route = route};
     cleanup_buf struct buf text = BUF_INIT;
-    haproxy_put_backend(route, 0, true, NULL, 0, &text);
-    haproxy_mark(text.data, text.len, backend.rules);
+    haproxy_config_put_backend(route, 0, true, NULL, 0, &text);
+    haproxy_config_mark(text.data, text.len, backend.rules);
     if (route)
         backend.address = traffic_address(route->spec);
     return backend;
@@ -126,11 +126,12 @@ static void put_relay_map(const struct haproxy_backends *backends, enum haproxy_
         size_t n;
         if (map == HAPROXY_ADDRESSES && backend->address)
             haproxy_relay_put_address(backend->address, i, out);
-        if (map == HAPROXY_ADDRESSES && backend->route && !haproxy_speaks_http2(backend->route))
+        if (map == HAPROXY_ADDRESSES && backend->route &&
+            !haproxy_config_speaks_http2(backend->route))
             haproxy_answer_put_address(i, out);
         if (map != HAPROXY_TURNS || !backend->route)
             continue;
-        cleanup_free struct haproxy_server *servers = haproxy_servers(backend->route, &n);
+        cleanup_free struct haproxy_server *servers = haproxy_config_servers(backend->route, &n);
         haproxy_relay_put_turns(servers, n, i, out);
     }
 }
@@ -161,9 +162,9 @@ static void put_map(const struct sync *s, const struct haproxy_backends *backend
         while (number < backends->n && backends->items[number].route != route)
             number++;
         if (map == HAPROXY_ROUTES)
-            haproxy_put_route(route, number, out);
+            haproxy_config_put_route(route, number, out);
         else
-            haproxy_put_shortcut(route, number, map == HAPROXY_HTTPS, out);
+            haproxy_config_put_shortcut(route, number, map == HAPROXY_HTTPS, out);
     }
 }
 
@@ -201,7 +202,7 @@ static int sync_maps(const struct sync *s, const struct haproxy_backends *backen
         if (map == HAPROXY_SUBNETS && !s->routes->has_allow)
             continue; /* HAProxy has not loaded it */
         put_map(s, backends, map, &lines);
-        haproxy_mark(lines.data, lines.len, mark);
+        haproxy_config_mark(lines.data, lines.len, mark);
         if (strcmp(mark, memory->maps[map]) == 0)
             continue;
         memory->maps[map][0] = '\0';
@@ -231,9 +232,11 @@ static int write_files(const struct sync *s, const struct haproxy_backends *back
     for (size_t i = 0; i < backends->n; i++) {
         const struct route *route = backends->items[i].route;
         size_t n = 0;
-        cleanup_free struct haproxy_server *servers = route ? haproxy_servers(route, &n) : NULL;
+        cleanup_free struct haproxy_server *servers =
+            route ? haproxy_config_servers(route, &n) : NULL;
         cleanup_free char *page = str_printf("page-%zu", i);
-        haproxy_put_backend(route, i, !s->routes->cluster.ingress.syslog, servers, n, &config);
+        haproxy_config_put_backend(route, i, !s->routes->cluster.ingress.syslog, servers, n,
+                                   &config);
         if (route && route->page.len > 0 && haproxy_write(s->rt, page, &route->page, err) < 0)
             return err->code;
     }
@@ -348,8 +351,8 @@ int haproxy_sync(const struct runtime *rt, struct haproxy_memory *memory,
 {
     struct haproxy_machine machine = haproxy_machine();
     struct sync s = {.rt = rt, .routes = routes, .challenges = challenges, .usage = usage};
-    haproxy_put_front(routes, &machine, &s.front);
-    haproxy_mark(s.front.data, s.front.len, s.front_mark);
+    haproxy_config_put_front(routes, &machine, &s.front);
+    haproxy_config_mark(s.front.data, s.front.len, s.front_mark);
     int rv = sync_all(&s, memory, err);
     if (rv == 0 && routes->auth_n > 0)
         rv = check_lua(rt, err);

@@ -15,12 +15,12 @@
 #define WHERRY_NODE_NETWORK_INGRESS_HAPROXY_SYNC_H
 
 #include "node/network/ingress/haproxy.h"
-#include "node/network/ingress/haproxy_request_counts.h"
+#include "node/network/ingress/haproxy_usage.h"
 
 enum haproxy_map {
     /* Maps are updated in this order. The first two must know a new route before the other maps
      * send requests to it. */
-    HAPROXY_ADDRESSES, /* relay.map: a route's backend, for the relay (haproxy_retry_relay.h) */
+    HAPROXY_ADDRESSES, /* relay.map: a route's backend, for the relay (haproxy_relay.h) */
     HAPROXY_TURNS,     /* turns.map: the order in which a backend's tasks get requests */
     HAPROXY_ROUTES,    /* routes.map: the backend for a host and path (haproxy_config.h) */
     HAPROXY_HOSTS,     /* hosts.map: the declared host for a Host header */

@@ -7,7 +7,7 @@
 #include "cluster/pki/seal.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/network/acme/site_certificates.h"
+#include "node/network/acme/sites.h"
 #include "node/network/ingress/haproxy_sync.h"
 #include "node/task/agent/task_drain.h"
 #include "node/task/daemon_state_for_tasks.h"

@@ -6,7 +6,7 @@
  * to, so a background job may use it.
  *
  * Several services can split the requests of one route, and each one's part is a "share". With
- * forward-auth, an auth service decides about each request (forward_auth_routes.h), and names the
+ * forward-auth, an auth service decides about each request (auth_routes.h), and names the
  * user in "identity headers".
  */
 #ifndef WHERRY_NODE_NETWORK_INGRESS_ROUTES_H
@@ -79,7 +79,7 @@ struct route {
 struct routes {
     struct route *items; /* sorted by host and path */
     size_t n;
-    struct route *auth; /* the internal routes to auth services (forward_auth_routes.h) */
+    struct route *auth; /* the internal routes to auth services (auth_routes.h) */
     size_t auth_n;
     struct cluster cluster;
     bool has_ui;    /* one of @items leads to the web UI */

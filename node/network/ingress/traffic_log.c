@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "cluster/api/api_ingress.h"
-#include "node/network/ingress/haproxy_error_response.h"
-#include "node/network/ingress/haproxy_retry_relay.h"
+#include "node/network/ingress/haproxy_answer.h"
+#include "node/network/ingress/haproxy_relay.h"
 #include "node/network/ingress/haproxy_sync.h"
 
 #include <sys/param.h>
@@ -99,7 +99,7 @@ int traffic_log(const struct runtime *rt, const char *after, struct ingress_log_
         char *line = strsep(&rest, "\n");
         if (!*line)
             continue;
-        haproxy_mark(line, strlen(line), cursor);
+        haproxy_config_mark(line, strlen(line), cursor);
         if (strcmp(cursor, after) == 0)
             record_release(&ingress_log_reply_type, reply); /* the caller has these */
         else

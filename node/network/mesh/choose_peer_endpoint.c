@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Where a peer's WireGuard packets go: the state machine of peer_path.h. */
-#include "node/network/mesh/peer_path.h"
+/* Where a peer's WireGuard packets go: the state machine of path.h. */
+#include "node/network/mesh/path.h"
 
 #include "base/base.h"
 #include "base/net/netip.h"
@@ -62,7 +62,7 @@ size_t path_candidates(const struct paths *paths, const struct path *path,
     add_announced(paths, path, false, ret, &n);
     add(paths, path->prober, ret, &n);
     for (size_t i = 0; i < paths->n && n < PATH_CANDIDATES_MAX - 2; i++)
-        add(paths, hint_endpoint(hints_find(&paths->all[i].hints, path->id)), ret, &n);
+        add(paths, hints_endpoint(hints_find(&paths->all[i].hints, path->id)), ret, &n);
     if (path->check == PATH_CHECK_CLOSED)
         add(paths, (struct wireguard_endpoint){path->bus_source, path->announced[0].port}, ret, &n);
     add_announced(paths, path, true, ret, &n);
@@ -80,7 +80,7 @@ struct wireguard_endpoint path_last_seen(const struct paths *paths, const struct
 {
     struct wireguard_endpoint seen = path->last_direct;
     for (size_t i = 0; i < paths->n && !seen.port; i++)
-        seen = hint_endpoint(hints_find(&paths->all[i].hints, path->id));
+        seen = hints_endpoint(hints_find(&paths->all[i].hints, path->id));
     if (!seen.port && path->check == PATH_CHECK_CLOSED)
         seen = (struct wireguard_endpoint){path->bus_source, path->announced[0].port};
     return seen;
@@ -162,7 +162,7 @@ void path_observe(struct path *path, const struct wireguard_peer_status *status,
 
 static bool reaches(const struct path *relay, int64_t id)
 {
-    return hint_endpoint(hints_find(&relay->hints, id)).port != 0;
+    return hints_endpoint(hints_find(&relay->hints, id)).port != 0;
 }
 
 /* The rule that both ends apply: a public node before one behind NAT, then the lowest ID. */

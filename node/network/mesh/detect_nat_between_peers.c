@@ -6,7 +6,7 @@
  * the one that it announces. Either alone is common in set-ups where plain VXLAN works. A verdict
  * changes only on evidence, never because a connection is gone.
  */
-#include "node/network/mesh/peer_path.h"
+#include "node/network/mesh/path.h"
 
 #include "base/base.h"
 #include "base/net/netip.h"

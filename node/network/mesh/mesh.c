@@ -12,7 +12,7 @@
 #include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/network/mesh/nat_traversal.h"
+#include "node/network/mesh/routing.h"
 
 enum {
     POLL_FAST_MS = 250, /* while a handshake is expected at any moment */
@@ -97,15 +97,15 @@ static void step_pair(struct mesh *m, struct mesh_peer *peer)
     /* One stage at a time: within one application the rules change before the routes. */
     if (before != PAIR_ENCRYPTED ||
         (peer->live == before && m->applied_generation == m->generation))
-        pair_step(&peer->pair, &peer->facts, report_of(peer));
+        peer_pair_step(&peer->pair, &peer->facts, report_of(peer));
     keep_pair(&m->file, &peer->pair);
-    if (pair_awaits_answer(&peer->pair, &peer->facts, report_of(peer)))
+    if (peer_pair_awaits_answer(&peer->pair, &peer->facts, report_of(peer)))
         mesh_knock(m, peer);
     else
         mesh_knock_forget(peer);
     /* A pair that is sealed at once cannot wait for the disk: its routes are about to be added. */
     if (peer->live == PAIR_PLAIN && peer->pair.stage != PAIR_PLAIN &&
-        pair_seals_at_once(&peer->pair, &peer->facts)) {
+        peer_pair_seals_at_once(&peer->pair, &peer->facts)) {
         peer->live = peer->pair.stage;
         m->generation++;
     }
@@ -117,7 +117,7 @@ static void step_pair(struct mesh *m, struct mesh_peer *peer)
         peer->card.public_key.len > 0 &&
         (in_use || draining ||
          (possible && (peer->route.listed || peer->route.needed ||
-                       pair_uses_tunnel(&peer->pair, &peer->facts, report_of(peer)))));
+                       peer_pair_uses_tunnel(&peer->pair, &peer->facts, report_of(peer)))));
     if (listed && !peer->listed)
         peer->listed_ms = m->changed_ms = clock_boot_ms();
     peer->listed = listed;
@@ -211,7 +211,7 @@ static int64_t poll_interval(const struct mesh *m, int64_t now_ms)
     for (size_t i = 0; i < m->peers_n; i++) {
         const struct mesh_peer *peer = &m->peers[i];
         waiting |= (peer->listed && !mesh_has_session(peer)) ||
-                   pair_awaits_answer(&peer->pair, &peer->facts, report_of(peer));
+                   peer_pair_awaits_answer(&peer->pair, &peer->facts, report_of(peer));
     }
     if (waiting && quiet_ms < FAST_FOR_MS && !m->error[0])
         return POLL_FAST_MS;

@@ -3,12 +3,12 @@
  * mesh - this node's WireGuard tunnels to the other nodes.
  *
  *     address book ─┐                      ┌─► the device (runtime/net/wireguard)
- *     the setting ──┼─► routing ─► pair ───┼─► identity/mesh (mesh_state_file.h)
+ *     the setting ──┼─► routing ─► pair ───┼─► identity/mesh (mesh_file.h)
  *     handshakes ───┤                      ├─► netsync, which moves the VXLAN traffic
  *     peers' reports┘                      └─► reports to the peers
  *
- * In the diagram, "routing" (nat_traversal.h) decides how a peer is reached, and "pair"
- * (peer_encryption_state.h) decides whether its traffic is encrypted. "The setting" is the
+ * In the diagram, "routing" (routing.h) decides how a peer is reached, and "pair"
+ * (peer_pair.h) decides whether its traffic is encrypted. "The setting" is the
  * cluster's encryption setting, the "device" is the WireGuard interface, and "netsync" configures
  * the container network. Neither decision needs a leader or the cluster's state, because the bus
  * may need the tunnels first. While no pair uses a tunnel, there is no WireGuard device and no

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/network/mesh/nat_traversal.h"
+#include "node/network/mesh/routing.h"
 #include "runtime/net/firewall/nft_table.h"
 #include "runtime/net/firewall/other_firewalls.h"
 #include "runtime/net/host_routes.h"

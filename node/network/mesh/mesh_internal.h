@@ -4,9 +4,9 @@
  *
  * A "card" has what others need for a tunnel to a node, such as its public key. A "knock" is a TCP
  * connection through a tunnel, which proves that packets cross it both ways. A "pair" is this node
- * and one peer (peer_encryption_state.h). The "bus" is the control connection between nodes, and
+ * and one peer (peer_pair.h). The "bus" is the control connection between nodes, and
  * the "book" is the list of their signed addresses. The "device" is the WireGuard interface, which
- * a background "job" configures and reads. The "file" is described in mesh_state_file.h. A peer is
+ * a background "job" configures and reads. The "file" is described in mesh_file.h. A peer is
  * "listed" if it should be configured on the device. A "step" is one round in which the mesh makes
  * all its decisions again. A "witness" is a node that only votes. Times are on the boot clock.
  */
@@ -17,8 +17,8 @@
 #include "node/cluster/peers/book.h"
 #include "node/common/controller.h"
 #include "node/network/mesh/mesh.h"
-#include "node/network/mesh/mesh_state_file.h"
-#include "node/network/mesh/peer_encryption_state.h"
+#include "node/network/mesh/mesh_file.h"
+#include "node/network/mesh/peer_pair.h"
 #include "runtime/net/wireguard/wireguard.h"
 
 #include <uv.h>
@@ -31,7 +31,7 @@ enum {
     MESH_SESSION_MS = 180000, /* WireGuard discards a session of this age */
 };
 
-/* How a peer is reached. Only nat_traversal.c writes this struct. */
+/* How a peer is reached. Only routing.c writes this struct. */
 struct mesh_route {
     bool needed; /* the pair has no direct IPv4 path, so its containers' traffic needs the tunnel */
     bool through_nat; /* NAT keeps at least one of the pair from being dialed */
@@ -77,7 +77,7 @@ struct mesh_peer {
 struct mesh {
     struct daemon *daemon;
     void (*on_change)(struct daemon *d);
-    struct routing *routing; /* the state of NAT traversal (nat_traversal.h) */
+    struct routing *routing; /* the state of NAT traversal (routing.h) */
     struct mesh_peer *peers; /* sorted by ID; pointers are valid until the mesh's next step */
     size_t peers_n;
     enum tunnel_support support; /* which WireGuard implementation this machine has */

@@ -27,7 +27,7 @@ void mesh_send_reports(struct mesh *m)
         struct mesh_peer *peer = &m->peers[i];
         const struct pair_report report = {.setting_ms = peer->facts.setting_ms,
                                            .stage = peer->live,
-                                           .wants = pair_wants(&peer->pair, &peer->facts),
+                                           .wants = peer_pair_wants(&peer->pair, &peer->facts),
                                            .ready = peer->listed && peer->installed &&
                                                     mesh_admits(m, peer)};
         if (peer->card.public_key.len == 0 || /* an older release */
@@ -94,10 +94,11 @@ static void describe_way(const struct mesh *m, const struct mesh_peer *peer,
     const struct mesh_peer *relay = mesh_find(m, peer->route.relay);
     const struct wireguard_endpoint *endpoint = &peer->status.endpoint;
     way->encrypted = peer->live != PAIR_PLAIN;
-    way->required = pair_is_required(&peer->facts);
-    way->switching = peer->live != peer->pair.stage || peer->live == PAIR_ENCRYPTED ||
-                     m->applied_generation != m->generation ||
-                     (!way->encrypted && peer->listed && pair_wants(&peer->pair, &peer->facts));
+    way->required = peer_pair_is_required(&peer->facts);
+    way->switching =
+        peer->live != peer->pair.stage || peer->live == PAIR_ENCRYPTED ||
+        m->applied_generation != m->generation ||
+        (!way->encrypted && peer->listed && peer_pair_wants(&peer->pair, &peer->facts));
     way->wireguard = way->encrypted ? str_copy(wireguard_word(m)) : NULL;
     way->handshake_ms = peer->status.handshake_ms;
     way->relay = relay ? str_copy(relay->name) : NULL;

@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "base/net/hostport.h"
 #include "cluster/bus/bus.h"
-#include "cluster/bus/link_latency.h"
+#include "cluster/bus/bus_link.h"
 #include "node/common/daemon.h"
-#include "node/network/acme/site_certificates.h"
+#include "node/network/acme/sites.h"
 #include "node/network/ingress/ingress.h"
 #include "node/network/ingress/routes.h"
 #include "node/task/daemon_state_for_tasks.h"
@@ -17,7 +17,7 @@
 #include "runtime/container/oci/oci.h"
 #include "store/level.h"
 #include "store/network/task_network.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
 #include "store/task/task_serving.h"
 
 enum {
@@ -203,7 +203,7 @@ static void read_tasks(struct surveyor *s, int64_t first_service)
     qsort(s->rows, s->rows_n, sizeof(*s->rows), compare_by_service);
     for (size_t i = 0; i < s->rows_n; i++) {
         const struct task *task = &s->rows[i];
-        if (task->service_id < first_service || !task_takes_requests(task) ||
+        if (task->service_id < first_service || !task_serving_takes_requests(task) ||
             !task_is_healthy(task))
             continue;
         if (!service || service->id != task->service_id) {
@@ -286,7 +286,7 @@ static bool has_plain_backends(const struct surveyor *s, const struct service *s
             continue;
         if (!t->is_plain)
             return false;
-        any |= task_may_serve(t->task) && (!six || t->has_ipv6);
+        any |= task_serving_is_possible(t->task) && (!six || t->has_ipv6);
     }
     return any;
 }

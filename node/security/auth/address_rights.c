@@ -6,11 +6,11 @@
 #include "base/reason.h"
 #include "node/security/auth/rights.h"
 #include "store/change.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 #include "store/network/forward_auth.h"
 #include "store/network/route.h"
 #include "store/network/ui_site.h"
-#include "store/resource_owner.h"
+#include "store/owner.h"
 #include "store/store.h"
 
 #include <sys/param.h>

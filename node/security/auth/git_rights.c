@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "node/security/auth/address_rights.h"
 #include "store/level.h"
-#include "store/resource_owner.h"
+#include "store/owner.h"
 
 static int check_name(const struct caller *caller, const char *name, struct err *err)
 {
@@ -20,7 +20,7 @@ int git_rights_check_previews(struct store *store, const struct token *token,
 {
     const struct git_settings *s = &source->settings;
     cleanup_of(stack) struct stack stack = {0};
-    cleanup_free char *shared = git_previews_name(source->name);
+    cleanup_free char *shared = git_source_previews_name(source->name);
     cleanup_free char *hosts = str_printf("*.%s", str_or_empty(s->preview_domain));
     if (token->stacks_n == 0 || !*str_or_empty(s->previews))
         return 0;

@@ -3,7 +3,7 @@
  * host_access - checks whether a service's spec gives it direct access to the host: through its
  * options (privilege.h), a bind mount, or a volume that stands for something on the host.
  *
- * Only an admin may deploy or enter such a service. takeover_risks.h covers indirect ways to reach
+ * Only an admin may deploy or enter such a service. shared_access.h covers indirect ways to reach
  * the host. Reads the store; loop thread.
  */
 #ifndef WHERRY_NODE_SECURITY_AUTH_HOST_ACCESS_H

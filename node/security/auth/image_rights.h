@@ -2,7 +2,7 @@
 /*
  * image_rights - which images a token that is limited to stacks may run or build on.
  *
- * An image that was built or pushed for a stack holds that stack's code (store/resource_owner.h).
+ * An image that was built or pushed for a stack holds that stack's code (store/owner.h).
  * An image that a limited token builds gets a name with the prefix CONFINED_IMAGES, and can only be
  * used by its digest.
  */

@@ -5,7 +5,7 @@
 #include "base/reason.h"
 #include "node/security/auth/rights.h"
 #include "store/change.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 #include "store/level.h"
 #include "store/network/cluster_network.h"
 #include "store/storage/volume_users.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * name_rights - checks which names a deploy may create or use, based on the stack that owns each
- * name (store/resource_owner.h).
+ * name (store/owner.h).
  *
  * A token that is limited to stacks must not reach another stack's resources, nor claim a name that
  * another stack may later use for a resource. A name that the token's stack already uses stays
@@ -11,7 +11,7 @@
 #ifndef WHERRY_NODE_SECURITY_AUTH_NAME_RIGHTS_H
 #define WHERRY_NODE_SECURITY_AUTH_NAME_RIGHTS_H
 
-#include "store/resource_owner.h"
+#include "store/owner.h"
 
 struct caller;
 struct change_stack_deploy;

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/security/auth/address_rights.h"
-#include "node/security/auth/cluster_network_rights.h"
+#include "node/security/auth/cluster_network.h"
 #include "node/security/auth/name_rights.h"
 #include "node/security/auth/rights.h"
 #include "store/change.h"

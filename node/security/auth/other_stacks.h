@@ -6,7 +6,7 @@
 #ifndef WHERRY_NODE_SECURITY_AUTH_OTHER_STACKS_H
 #define WHERRY_NODE_SECURITY_AUTH_OTHER_STACKS_H
 
-#include "store/resource_owner.h"
+#include "store/owner.h"
 
 struct caller;
 struct err;

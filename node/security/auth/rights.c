@@ -6,19 +6,19 @@
 #include "base/reason.h"
 #include "cluster/pki/identity.h"
 #include "node/security/auth/address_rights.h"
-#include "node/security/auth/cluster_network_rights.h"
+#include "node/security/auth/cluster_network.h"
 #include "node/security/auth/git_rights.h"
 #include "node/security/auth/host_access.h"
 #include "node/security/auth/image_rights.h"
+#include "node/security/auth/isolation.h"
 #include "node/security/auth/name_rights.h"
 #include "node/security/auth/network_rights.h"
 #include "node/security/auth/offsite_rights.h"
+#include "node/security/auth/shared_access.h"
 #include "node/security/auth/stack_access.h"
-#include "node/security/auth/takeover_risks.h"
-#include "node/security/auth/vm_isolation_rules.h"
 #include "node/security/auth/volume_rights.h"
 #include "runtime/image/image.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 #include "store/network/route.h"
 #include "store/secret/age_key.h"
 #include "store/spec/sidecars.h"
@@ -125,7 +125,7 @@ static void find_previews(struct store *store, struct caller *caller)
         if (store_find(store, TABLE_GIT_SOURCE, caller->token.stacks[i], &source) < 0)
             continue;
         has_source = true;
-        LIST_ADD(caller->previews) = git_previews_name(source.name);
+        LIST_ADD(caller->previews) = git_source_previews_name(source.name);
     }
     if (has_source)
         store_each(store, TABLE_GIT_STACK, add_if_preview, caller);

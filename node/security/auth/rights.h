@@ -14,7 +14,7 @@
  *
  * A token that is for some stacks only sees no others: what it asks for of them is not there. Bind
  * mounts reach everything on a machine, its keys too, and so do some options of containers
- * (host_access.h): only an admin deploys them, or what leads into them (takeover_risks.h).
+ * (host_access.h): only an admin deploys them, or what leads into them (shared_access.h).
  *
  * Pure functions of their arguments and the store. Loop thread.
  */
@@ -46,7 +46,7 @@ struct caller {
     bool is_logging_in; /* it has only an invitation or an identity */
     char **previews;    /* of the stacks that the token is limited to, when the call came */
     size_t previews_n;
-    /* The author of its changes (store/change_author.h). No name: the node's own routine work. */
+    /* The author of its changes (store/author.h). No name: the node's own routine work. */
     char name[AUTHOR_NAME_SIZE];
     char commit[AUTHOR_COMMIT_SIZE];
 };

@@ -7,7 +7,7 @@
 #include "node/security/auth/rights.h"
 #include "runtime/volume/old_data.h"
 #include "store/replication/replication.h"
-#include "store/storage/replica_volume_location.h"
+#include "store/storage/slot_data.h"
 #include "store/storage/volume_users.h"
 
 struct owner volume_rights_owner(struct store *store, const char *name)

@@ -9,7 +9,7 @@
 #ifndef WHERRY_NODE_SECURITY_AUTH_VOLUME_RIGHTS_H
 #define WHERRY_NODE_SECURITY_AUTH_VOLUME_RIGHTS_H
 
-#include "store/resource_owner.h"
+#include "store/owner.h"
 
 struct caller;
 struct err;

@@ -31,7 +31,7 @@ int generated_secret_value(struct store *store, const struct seal_key *key,
         return err_set(err, ERR_INVALID,
                        "cannot generate %.100s: it must be a secret of %d to %d characters", base,
                        GENERATE_MIN, GENERATE_MAX);
-    const bool exists = store_generated_secret(store, base, &old) == 0 ||
+    const bool exists = secret_lookup_generated(store, base, &old) == 0 ||
                         store_newest_content(store, CONTENT_SECRET, base, &old) == 0;
     /* Somebody else's name is refused when the version is added. */
     if (!exists || !str_equal(old.stack, stack) || old.size == 0) {

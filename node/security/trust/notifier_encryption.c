@@ -7,15 +7,15 @@
 #include "node/security/trust/keys.h"
 #include "node/security/trust/sealing.h"
 
-void notifier_seal(const struct seal_key *key, const char *name,
-                   const struct notify_address *address, struct sealed *ret)
+void notifier_encryption_seal(const struct seal_key *key, const char *name,
+                              const struct notify_address *address, struct sealed *ret)
 {
     cleanup_secret struct buf plain = BUF_INIT;
     record_encode(&notify_address_type, address, &plain);
     sealing_close(key, SEALED_NOTIFIER_ADDRESS, name, plain.data, plain.len, ret);
 }
 
-int notifier_check_address(const struct notifier *notifier, struct err *err)
+int notifier_encryption_check_address(const struct notifier *notifier, struct err *err)
 {
     if (notifier->address.data.len > 0)
         return 0;
@@ -25,12 +25,13 @@ int notifier_check_address(const struct notifier *notifier, struct err *err)
                    notifier->name);
 }
 
-int notifier_open(struct daemon *d, const struct notifier *notifier, struct notify_address *ret,
-                  struct err *err)
+int notifier_encryption_open(struct daemon *d, const struct notifier *notifier,
+                             struct notify_address *ret, struct err *err)
 {
     cleanup_secret struct buf plain = BUF_INIT;
     const struct seal_key *key;
-    if (notifier_check_address(notifier, err) < 0 || keys_current(d->trust->keys, &key, err) < 0 ||
+    if (notifier_encryption_check_address(notifier, err) < 0 ||
+        keys_current(d->trust->keys, &key, err) < 0 ||
         sealing_open(key, SEALED_NOTIFIER_ADDRESS, notifier->name, &notifier->address, &plain,
                      err) < 0)
         return err->code;

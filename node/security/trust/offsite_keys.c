@@ -8,7 +8,7 @@
 #include "node/common/daemon.h"
 #include "node/security/trust/daemon_state_for_keys.h"
 #include "node/security/trust/keys.h"
-#include "node/security/trust/offsite_target_encryption.h"
+#include "node/security/trust/target_encryption.h"
 
 #include <openssl/hmac.h>
 
@@ -46,7 +46,7 @@ static int stored_key(struct daemon *d, const struct offsite_target *target, cha
                       struct err *err)
 {
     cleanup_access struct offsite_access access = {0};
-    if (offsite_target_open(d, target, &access, err) < 0)
+    if (target_encryption_open(d, target, &access, err) < 0)
         return err->code;
     *ret_key = steal(&access.recovery_key);
     return 0;

@@ -12,8 +12,8 @@ enum {
     STORED_PROJECT_LEVEL = 10,
 };
 
-void stored_projects_seal(struct daemon *d, const char *stack, const struct bytes *plain,
-                          struct sealed_project *ret)
+void project_encryption_seal(struct daemon *d, const char *stack, const struct bytes *plain,
+                             struct sealed_project *ret)
 {
     const struct seal_key *key;
     struct seal_key own;
@@ -40,8 +40,8 @@ static bool open_project_key(const struct seal_key *key, const char *stack,
     return true;
 }
 
-int stored_projects_open(const struct seal_key *key, const char *stack,
-                         const struct sealed_project *sealed, struct buf *out, struct err *err)
+int project_encryption_open(const struct seal_key *key, const char *stack,
+                            const struct sealed_project *sealed, struct buf *out, struct err *err)
 {
     struct seal_key own;
     if (!open_project_key(key, stack, sealed, &own))

@@ -18,12 +18,12 @@ struct daemon;
 /* Encrypt @plain, the project of @stack, into the empty @ret. @ret stays empty if @plain is empty,
  * if this node has no cluster key, or if the cluster cannot store projects yet. A deploy works
  * without a stored project. */
-void stored_projects_seal(struct daemon *d, const char *stack, const struct bytes *plain,
-                          struct sealed_project *ret);
+void project_encryption_seal(struct daemon *d, const char *stack, const struct bytes *plain,
+                             struct sealed_project *ret);
 
 /* Decrypt @sealed, a project of @stack, with the cluster key @key. The result is appended to @out,
  * which the caller wipes. This may be called from any thread. */
-int stored_projects_open(const struct seal_key *key, const char *stack,
-                         const struct sealed_project *sealed, struct buf *out, struct err *err);
+int project_encryption_open(const struct seal_key *key, const char *stack,
+                            const struct sealed_project *sealed, struct buf *out, struct err *err);
 
 #endif

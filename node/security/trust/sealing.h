@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * sealing - encrypts and decrypts the confidential values in the cluster's state with the cluster
- * key. store/secret/sealed_values.h lists their kinds. To "close" or "seal" a value is to encrypt
+ * key. store/secret/sealed_value.h lists their kinds. To "close" or "seal" a value is to encrypt
  * it, and to "open" it is to decrypt it. Any thread that owns the store may call these functions.
  */
 #ifndef WHERRY_NODE_SECURITY_TRUST_SEALING_H
 #define WHERRY_NODE_SECURITY_TRUST_SEALING_H
 
 #include "cluster/pki/seal.h"
-#include "store/secret/sealed_values.h"
+#include "store/secret/sealed_value.h"
 
 /* Encrypt the @len bytes at @data into @ret. The result is bound to @kind and to @name, the name of
  * the record that will store it. */

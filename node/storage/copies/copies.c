@@ -9,7 +9,7 @@
 #include "node/storage/copies/local_copy.h"
 #include "node/storage/copies/standby_images.h"
 #include "node/task/daemon_state_for_tasks.h"
-#include "runtime/drbd/drbd_shutdown_guard.h"
+#include "runtime/drbd/drbd_guard.h"
 #include "store/offsite/restored_cluster.h"
 
 #include <link.h>

@@ -24,7 +24,7 @@ struct err;
 void copies_start(struct daemon *d);
 
 /* Run as the helper process that waits for SIGTERM, and then releases this node's copies if the
- * machine is shutting down. See runtime/drbd/drbd_shutdown_guard.h. */
+ * machine is shutting down. See runtime/drbd/drbd_guard.h. */
 int copies_guard(const char *data_dir, const char *run_dir, const char *cgroup_parent,
                  struct err *err);
 

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/log.h"
-#include "base/tree/live_copy_caught_up.h"
+#include "base/tree/tree_passes.h"
 #include "cluster/pki/identity.h"
-#include "cluster/pki/node_pair_secret.h"
+#include "cluster/pki/pair_secret.h"
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
@@ -250,7 +250,8 @@ static void take_stamp(struct local_copy *copy, const struct copy_work *w)
     if (w->step == COPY_STEP_WRITE_STAMP && w->err.code != 0)
         return; /* what was read may not be durable */
     if (w->stamp.number < 0)
-        f->stamp = (struct drbd_stamp){.number = copy_own_row(&copy->row.replication, f)->stamp};
+        f->stamp =
+            (struct drbd_stamp){.number = copy_step_own_row(&copy->row.replication, f)->stamp};
     else if (!f->attached || w->stamp.number >= f->stamp.number)
         f->stamp = w->stamp;
     if (w->step != COPY_STEP_WRITE_STAMP)
@@ -355,7 +356,7 @@ static void begin(struct local_copy *copy, struct lane *lane, enum copy_step ste
                                    .step = step,
                                    .row = copy->row.replication,
                                    .facts = copy->facts,
-                                   .bounds = copy_bounds_of(&copy->row)}};
+                                   .bounds = copy_size_bounds(&copy->row)}};
     p->work.row.primary.error = p->work.row.second.error = NULL;
     p->work.row.conversion_error = p->work.row.handover_error = NULL;
     if (step == COPY_STEP_GIVE_UP)
@@ -386,7 +387,7 @@ static void begin(struct local_copy *copy, struct lane *lane, enum copy_step ste
 static const char *describe_loss(const struct local_copy *copy)
 {
     const struct copy_facts *f = &copy->facts;
-    if (copy_is_rolled_back(&copy->row.replication, f))
+    if (copy_step_is_rolled_back(&copy->row.replication, f))
         return "its disk went back in time, for example to a snapshot";
     return !f->has_image                   ? "the copy is missing from the disk"
            : f->drbd.disk == DRBD_DISKLESS ? "the disk reported an I/O error"
@@ -451,10 +452,10 @@ static struct volume_copy make_report(struct local_copy *copy)
         return report;
     report.mounted = copy->facts.mounted;
     report.copied_percent = copy->copied_percent;
-    report.rolled_back = copy_is_rolled_back(r, &copy->facts);
+    report.rolled_back = copy_step_is_rolled_back(r, &copy->facts);
     report.incomplete = copy->facts.drbd.disk > DRBD_DISKLESS
                             ? copy->facts.drbd.disk == DRBD_INCONSISTENT
-                            : copy_own_row(r, &copy->facts)->incomplete;
+                            : copy_step_own_row(r, &copy->facts)->incomplete;
     return report;
 }
 
@@ -476,7 +477,7 @@ static void report(struct local_copy *copy)
 {
     struct daemon *d = copy->daemon;
     const struct replication *r = &copy->row.replication;
-    const struct volume_copy *said = copy_own_row(r, &copy->facts);
+    const struct volume_copy *said = copy_step_own_row(r, &copy->facts);
     const struct change_copy change = {.volume_id = copy->row.id,
                                        .operation = COPY_OP_REPORT,
                                        .node_id = d->id,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * local_copy - runs one copy of a replicated volume on this node. It reads the state of the disk
- * and of DRBD, takes the steps that are due (choose_next_copy_step.h), and reports failures to the
+ * and of DRBD, takes the steps that are due (copy_step.h), and reports failures to the
  * cluster.
  *
  * Loop thread.
@@ -16,7 +16,7 @@
 #ifndef WHERRY_NODE_STORAGE_COPIES_LOCAL_COPY_H
 #define WHERRY_NODE_STORAGE_COPIES_LOCAL_COPY_H
 
-#include "node/storage/copies/run_copy_step.h"
+#include "node/storage/copies/copy_work.h"
 
 struct daemon;
 

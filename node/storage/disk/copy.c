@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "node/cluster/peers/addresses.h"
 #include "node/cluster/peers/daemon_state_for_peers.h"
-#include "node/cluster/peers/node_display_name.h"
+#include "node/cluster/peers/node_label.h"
 #include "node/common/daemon.h"
 
 enum {

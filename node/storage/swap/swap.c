@@ -14,7 +14,7 @@
 #include "runtime/swap/swap_areas.h"
 #include "runtime/swap/swap_file.h"
 #include "runtime/swap/swap_limits.h"
-#include "scheduler/placement/sleep_reservation.h"
+#include "scheduler/placement/sleep_share.h"
 
 #include <fcntl.h>
 #include <unistd.h>

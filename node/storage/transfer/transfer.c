@@ -5,10 +5,10 @@
 #include "base/digest.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "base/tree/live_copy_caught_up.h"
+#include "base/tree/tree_passes.h"
 #include "base/tree/tree_writer.h"
 #include "node/cluster/peers/exchange.h"
-#include "node/storage/transfer/send_volume.h"
+#include "node/storage/transfer/volume_sender.h"
 #include "runtime/volume/volume_replace.h"
 
 #include <errno.h>

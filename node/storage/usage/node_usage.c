@@ -6,7 +6,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/common/waiters.h"
-#include "node/storage/usage/enforce_disk_quotas.h"
+#include "node/storage/usage/disk_watch.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
 #include "runtime/container/inspect/stats.h"

@@ -2,33 +2,33 @@
 #include "node/task/agent/agent.h"
 
 #include "base/base.h"
-#include "base/legacy_errors.h"
+#include "base/legacy_reason.h"
 #include "base/log.h"
 #include "base/reason.h"
-#include "base/text/shorten_message.h"
+#include "base/text/str_shorten.h"
 #include "base/time/clock.h"
 #include "node/common/daemon.h"
 #include "node/common/task_templates.h"
-#include "node/task/agent/agent_init_containers.h"
-#include "node/task/agent/agent_private.h"
-#include "node/task/agent/exit_reason.h"
+#include "node/task/agent/agent_internal.h"
+#include "node/task/agent/agent_steps.h"
 #include "node/task/agent/hooks.h"
+#include "node/task/agent/run_end.h"
 #include "node/task/agent/task_drain.h"
 #include "node/task/container_poll.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/docker_socket.h"
 #include "node/task/health/inherited_ports.h"
-#include "node/task/health/track_listening_ports.h"
+#include "node/task/health/listening.h"
 #include "node/task/network/netsync.h"
 #include "node/task/quota/quota_keeper.h"
 #include "node/task/report.h"
-#include "node/task/storage/project_file_mounts.h"
+#include "node/task/storage/task_files.h"
 #include "runtime/container/lifecycle/update.h"
 #include "runtime/net/netns.h"
 #include "store/level.h"
 #include "store/spec/sidecars.h"
 #include "store/task/run_once.h"
-#include "store/task/task_kept_stopped.h"
+#include "store/task/task_hold.h"
 #include "store/task/task_serving.h"
 
 #include <sys/param.h>
@@ -77,7 +77,7 @@ struct agent *agent_new(struct daemon *d, const struct agent_owner *owner, const
     a->said_run = task->run;
     a->said_health = task->health;
     a->view.said_ports = task->ports;
-    a->view.reason = (unsigned short)legacy_task_reason(task->reason, task->message);
+    a->view.reason = (unsigned short)legacy_reason_of_task(task->reason, task->message);
     str_fill(a->view.message, sizeof(a->view.message), str_or_empty(task->message));
     agent_problem_init(&a->problem, task, clock_boot_ms());
     health_init(&a->health, a, &a->problem);
@@ -166,7 +166,7 @@ static void take_spec(struct agent *a, const struct task *task)
 static bool counts_all_attempts(const struct agent *a)
 {
     const struct restart_policy *policy = &a->view.spec.restart;
-    return policy->max_attempts > 0 && policy->window_ms == 0 && agent_runs_once(&a->view);
+    return policy->max_attempts > 0 && policy->window_ms == 0 && agent_view_runs_once(&a->view);
 }
 
 /* The row's attempts include failures before a start, so they never use up the restart policy. Work
@@ -239,7 +239,7 @@ void agent_set_task(struct agent *a, const struct task *task)
         record_release(&task_type, &a->view.task);
         record_copy(&task_type, task, &a->view.task);
     }
-    if (agent_should_end(&a->view))
+    if (agent_view_should_end(&a->view))
         cancel_work(a);
     if (!task || task_is_terminal(task->state))
         return;
@@ -316,7 +316,7 @@ static bool keeps_reason(const struct agent *a, enum task_state state)
         a->view.reason == REASON_READY || a->view.reason == REASON_WAITING_FOR_LEASE ||
         a->view.reason == REASON_WAITING_FOR_NETWORK || a->view.reason == REASON_WAITING_FOR_DATA ||
         a->view.reason == REASON_WAITING_FOR_MEMORY || a->view.reason == REASON_WAITING_FOR_QUOTA ||
-        a->view.reason == REASON_WAITING_FOR_DEPENDENCY || reason_withdraws(a->view.reason);
+        a->view.reason == REASON_WAITING_FOR_DEPENDENCY || task_hold_withdraws(a->view.reason);
     if (a->view.reason == REASON_DISK_QUOTA) /* it is all that keeps the task stopped */
         return starting;
     return starting && !waited && a->view.attempts + a->view.failures > 0 &&
@@ -331,7 +331,7 @@ void agent_say(struct agent *a, enum task_state state, int reason, const char *t
     if (state == TASK_RUNNING && a->view.step != 0) /* nothing may be sent to it yet */
         state = TASK_STARTING;
     if (state == TASK_RUNNING &&
-        reason_withdraws(a->view.stop.reason)) { /* until the run has ended */
+        task_hold_withdraws(a->view.stop.reason)) { /* until the run has ended */
         reason = a->view.stop.reason;
         text = *text ? text : a->view.stop.text;
     }
@@ -419,7 +419,7 @@ void agent_on_fetched(struct agent *a, const struct err *err)
         a->view.failures = 0;
     if (err->code == 0)
         agent_phase_enter(a, AGENT_CREATE);
-    else if (!agent_should_end(&a->view))
+    else if (!agent_view_should_end(&a->view))
         retry_later(a, err);
     agent_step(a);
 }
@@ -648,7 +648,7 @@ static void on_run_ended(struct agent *a, struct run_end end)
     const bool by_person = stop.by_person || gates_judge_run(&a->view).by_person;
     /* What runs once cannot go on where it was stopped, so it has failed. */
     const bool has_failed = !by_person && stop.verdict != GATE_GO &&
-                            (stop.verdict == GATE_RESTART || agent_runs_once(&a->view));
+                            (stop.verdict == GATE_RESTART || agent_view_runs_once(&a->view));
     a->view.stop = RULING_GO;
     a->withdraw_ms = 0;
     task_drain_release(a);
@@ -751,7 +751,7 @@ bool agent_is_dormant(const struct agent *a, int64_t now_ms)
 
 void agent_look(struct agent *a)
 {
-    if (a->view.busy || !agent_is_running(&a->view)) {
+    if (a->view.busy || !agent_view_is_running(&a->view)) {
         a->poll_ms = clock_boot_ms(); /* as soon as it may */
         return;
     }
@@ -820,7 +820,7 @@ static void on_ended(struct agent *a, const struct container_state *state)
 
 void agent_on_looked(struct agent *a, const struct err *err, const struct container_state *state)
 {
-    if (!agent_is_running(&a->view))
+    if (!agent_view_is_running(&a->view))
         return;
     if (err->code != 0 && err->code != ERR_NOTFOUND) {
         log_warn("node", "inspect %s: %s", a->view.id, err->msg);
@@ -898,19 +898,20 @@ static bool puts_off(struct agent *a, const struct ruling *ruling)
 {
     if (ruling->verdict != GATE_SUSPEND || ruling->by_person || ruling->skips_hooks)
         return false;
-    if (reason_withdraws(ruling->reason) && must_stop_later(a))
+    if (task_hold_withdraws(ruling->reason) && must_stop_later(a))
         return true; /* those that stop first must still reach it */
     if (ruling->is_urgent)
         return false;
     if (a->view.phase != AGENT_RUN || a->view.stop.verdict != GATE_GO || a->view.hooks ||
-        agent_runs_once(&a->view))
+        agent_view_runs_once(&a->view))
         return true;
-    if (!reason_is_hold(ruling->reason))
+    if (!task_hold_is_reason(ruling->reason))
         return false;
     /* The row must have the reason first, so that the next daemon knows why the run ended.
      * Otherwise a restart policy of "no" would keep the service stopped. */
     agent_say(a, TASK_RUNNING, ruling->reason, ruling->text);
-    return a->view.task.run != a->view.run || !reason_is_hold(reason_parse(a->view.task.reason));
+    return a->view.task.run != a->view.run ||
+           !task_hold_is_reason(reason_parse(a->view.task.reason));
 }
 
 /* True if the task may have requests that it is to finish before a stop. */
@@ -925,7 +926,8 @@ static bool may_have_requests(const struct agent *a)
 /* Ask the gates whether the run may go on, and begin to stop it if not. */
 static void judge_run(struct agent *a, int64_t now)
 {
-    if (!agent_is_running(&a->view) || !a->view.has_netns) /* without that it was found ended */
+    if (!agent_view_is_running(&a->view) ||
+        !a->view.has_netns) /* without that it was found ended */
         return;
     const struct ruling ruling = gates_judge_run(&a->view);
     const bool is_new = ruling_overrules(&ruling, &a->view.stop) && !puts_off(a, &ruling);
@@ -935,18 +937,18 @@ static void judge_run(struct agent *a, int64_t now)
     if (a->view.phase == AGENT_RUN && a->view.stop.verdict != GATE_GO) {
         if (a->view.stop.verdict != GATE_KILL)
             agent_say(a, TASK_RUNNING, a->view.stop.reason, a->view.stop.text);
-        if (reason_withdraws(a->view.stop.reason) && may_have_requests(a))
+        if (task_hold_withdraws(a->view.stop.reason) && may_have_requests(a))
             a->withdraw_ms = now + WITHDRAW_WAIT_MS;
         agent_phase_enter(a, AGENT_DRAIN);
         a->view.due_ms = now;
     } else if (a->view.phase == AGENT_RUN && ruling.verdict == GATE_GO &&
-               reason_is_hold(a->view.reason) &&
+               task_hold_is_reason(a->view.reason) &&
                (a->view.state == TASK_RUNNING || a->view.step != 0)) {
         say_running(a); /* the hold was called off */
     }
     if (ruling.by_person &&
         a->view.phase == AGENT_STOP) /* a second stop may have a shorter timeout */
-        a->view.due_ms = MIN(a->view.due_ms, now + agent_grace_ms(&a->view));
+        a->view.due_ms = MIN(a->view.due_ms, now + agent_view_grace_ms(&a->view));
     if (is_new && ruling.verdict == GATE_KILL) {
         agent_phase_enter(a, AGENT_STOP);
         a->view.due_ms = now;
@@ -993,7 +995,8 @@ static void begin_end(struct agent *a, int64_t now)
 static bool prepare_stop(struct agent *a, int64_t now)
 {
     /* Other nodes stop sending to it when they see its row. */
-    if (a->withdraw_ms != 0 && (!task_takes_requests(&a->view.task) || now >= a->withdraw_ms)) {
+    if (a->withdraw_ms != 0 &&
+        (!task_serving_takes_requests(&a->view.task) || now >= a->withdraw_ms)) {
         a->withdraw_ms = 0;
         a->view.due_ms = now;
         task_drain_begin(a);
@@ -1004,7 +1007,7 @@ static bool prepare_stop(struct agent *a, int64_t now)
         a->view.due_ms = now + STOP_POLL_MS;
         return false;
     }
-    return hooks_pre_stop(a, agent_grace_ms(&a->view));
+    return hooks_pre_stop(a, agent_view_grace_ms(&a->view));
 }
 
 static void step_drain(struct agent *a, int64_t now)
@@ -1012,7 +1015,7 @@ static void step_drain(struct agent *a, int64_t now)
     if (a->view.stop.skips_hooks || prepare_stop(a, now)) {
         agent_phase_enter(a, AGENT_STOP);
         a->killed = false;
-        a->view.due_ms = clock_boot_ms() + agent_grace_ms(&a->view);
+        a->view.due_ms = clock_boot_ms() + agent_view_grace_ms(&a->view);
         agent_run_signal(a);
     } else if (!a->view.busy && now >= a->poll_ms) {
         agent_look(a);
@@ -1040,7 +1043,7 @@ void agent_on_signalled(struct agent *a, const struct err *err, const struct con
         a->view.note_reason = REASON_STOP_SIGNAL_IGNORED;
         snprintf(a->view.note, sizeof(a->view.note),
                  "%s does not reach its process: it will be killed in %llds (%s)", stop->signal,
-                 (long long)(left + 500) / 1000, unheard_signal_advice(&a->view.spec));
+                 (long long)(left + 500) / 1000, run_end_signal_advice(&a->view.spec));
         say_running(a);
     } else if (err->code == 0 && a->view.ending && left > GRACE_SAID_MS) {
         a->view.note_reason = REASON_STOPPING;
@@ -1085,7 +1088,7 @@ void agent_on_removed(struct agent *a, const struct err *err)
 /* Continue a stop that an earlier daemon began. agent_step() says whether the task ends too. */
 static void adopt_stop(struct agent *a, const struct container_state *state)
 {
-    const bool is_held = reason_is_hold(a->view.reason) || a->view.reason == REASON_DISK_QUOTA;
+    const bool is_held = task_hold_is_reason(a->view.reason) || a->view.reason == REASON_DISK_QUOTA;
     if (is_held && (state->status != CONTAINER_RUNNING || state->stop_due_ms != 0)) {
         a->view.stop = ruling_of(GATE_SUSPEND, a->view.reason, "%s", a->view.message);
         a->view.stop.is_urgent = a->view.reason == REASON_DISK_QUOTA;
@@ -1096,7 +1099,7 @@ static void adopt_stop(struct agent *a, const struct container_state *state)
         return;
     }
     agent_phase_enter(a, AGENT_STOP);
-    a->view.due_ms = state->stop_due_ms ?: clock_boot_ms() + agent_grace_ms(&a->view);
+    a->view.due_ms = state->stop_due_ms ?: clock_boot_ms() + agent_view_grace_ms(&a->view);
 }
 
 static void adopt_running(struct agent *a, bool skips_hooks)
@@ -1179,7 +1182,7 @@ static void step_work(struct agent *a, int64_t now)
     case AGENT_FETCH:
         if (waits_at(a, STAGE_FETCH))
             break;
-        if (!agent_waits_for_storage(&a->view))
+        if (!agent_view_waits_for_storage(&a->view))
             agent_say(a, TASK_FETCHING, REASON_NONE, "");
         agent_run_fetch(a);
         break;
@@ -1231,7 +1234,7 @@ void agent_step(struct agent *a)
     agent_gates_tell(a, ON_STEP);
     if (a->view.busy)
         return;
-    if (agent_should_end(&a->view) && !a->view.ending && a->view.phase != AGENT_GONE &&
+    if (agent_view_should_end(&a->view) && !a->view.ending && a->view.phase != AGENT_GONE &&
         !gates_have_trait(&a->view, TRAIT_NEEDED))
         begin_end(a, now);
     judge_run(a, now);
@@ -1259,7 +1262,7 @@ int64_t agent_due_ms(const struct agent *a)
     int64_t due = a->view.due_ms;
     if (a->view.busy)
         return 0;
-    if (agent_is_running(&a->view) && (due == 0 || a->poll_ms < due || a->killed))
+    if (agent_view_is_running(&a->view) && (due == 0 || a->poll_ms < due || a->killed))
         due = a->poll_ms;
     const int64_t check_ms = a->view.hooks ? a->hooks_due_ms : health_due_ms(&a->health);
     if (a->view.phase == AGENT_RUN && check_ms && check_ms < due && !a->health.view.is_checking &&

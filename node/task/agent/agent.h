@@ -19,14 +19,14 @@
  * on the loop. Nothing here is durable: after a restart the agent starts from the row and from what
  * the runtime says of the container (agent_adopt), a stop under way too.
  *
- * Only the agent's owner (agent_task_source.h) and its health checks hold a struct agent, and tell
+ * Only the agent's owner (agent_owner.h) and its health checks hold a struct agent, and tell
  * it what has happened. Everyone else reads its view (agent_view.h). Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_AGENT_AGENT_H
 #define WHERRY_NODE_TASK_AGENT_AGENT_H
 
 #include "base/err.h"
-#include "node/task/agent/agent_task_source.h"
+#include "node/task/agent/agent_owner.h"
 #include "node/task/agent/agent_view.h"
 
 struct agent;

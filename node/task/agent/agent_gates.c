@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Keeps the states of an agent's gates (gate.h), tells them of events, and runs their jobs. */
 #include "base/base.h"
-#include "node/task/agent/agent_private.h"
+#include "node/task/agent/agent_internal.h"
 
 void agent_gates_init(struct agent *a)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The blocking parts of an agent: each is a job that owns copies of what it needs. */
 #include "base/base.h"
-#include "base/container/signals.h"
+#include "base/container/container_signal.h"
 #include "base/container/vm_options.h"
 #include "base/fs/file.h"
 #include "base/log.h"
@@ -9,12 +9,12 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/security/trust/contents.h"
-#include "node/task/agent/agent_init_containers.h"
-#include "node/task/agent/agent_private.h"
-#include "node/task/agent/kubelet_additions.h"
-#include "node/task/agent/task_init_and_scratch.h"
-#include "node/task/agent/task_to_container_spec.h"
-#include "node/task/agent/task_variables.h"
+#include "node/task/agent/agent_internal.h"
+#include "node/task/agent/agent_steps.h"
+#include "node/task/agent/kubelet.h"
+#include "node/task/agent/task_container.h"
+#include "node/task/agent/task_facts.h"
+#include "node/task/agent/task_pod.h"
 #include "node/task/container_poll.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/docker_socket.h"
@@ -22,38 +22,38 @@
 #include "node/task/gates/lease_gate.h"
 #include "node/task/health/image_healthcheck.h"
 #include "node/task/health/inherited_ports.h"
-#include "node/task/health/track_listening_ports.h"
+#include "node/task/health/listening.h"
 #include "node/task/history/task_history.h"
 #include "node/task/quota/quota_keeper.h"
 #include "node/task/reconcile.h"
 #include "node/task/secret_mask.h"
 #include "node/task/storage/file_conflicts.h"
 #include "node/task/storage/kept_files.h"
-#include "node/task/storage/project_file_mounts.h"
 #include "node/task/storage/replica_volumes.h"
-#include "node/task/storage/slot_data_gate.h"
-#include "node/task/storage/task_data_loss_check.h"
-#include "node/task/storage/watch_project_files.h"
+#include "node/task/storage/slot_gate.h"
+#include "node/task/storage/task_files.h"
+#include "node/task/storage/task_storage.h"
+#include "node/task/storage/watch_files.h"
 #include "runtime/container/inspect/inspect.h"
 #include "runtime/container/lifecycle/host_shutdown.h"
 #include "runtime/container/lifecycle/update.h"
-#include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/container/mounts/memfile.h"
-#include "runtime/container/mounts/scratch_directory.h"
+#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/mounts/scratch.h"
 #include "runtime/container/oci/oci.h"
-#include "runtime/container/quota_cgroup.h"
+#include "runtime/container/quota_group.h"
 #include "runtime/image/image.h"
 #include "runtime/net/netname.h"
 #include "runtime/net/network.h"
-#include "runtime/volume/project_files_copy.h"
+#include "runtime/volume/files_copy.h"
 #include "runtime/volume/volume.h"
 #include "store/network/task_network.h"
 #include "store/replication/replication.h"
 #include "store/spec/docker_access.h"
 #include "store/spec/options.h"
 #include "store/spec/pre_start.h"
-#include "store/storage/changed_project_file.h"
 #include "store/storage/storage.h"
+#include "store/storage/written_file.h"
 
 #include <arpa/inet.h>
 #include <stdatomic.h>
@@ -74,7 +74,7 @@ struct agent_job {
     char *node_address;
     char *image; /* the spec's, as this node has it */
     int64_t run;
-    int64_t step; /* that is started (agent_init_containers.h) */
+    int64_t step; /* that is started (agent_steps.h) */
     bool skips_shared;
     bool restores; /* the start continues a checkpoint */
     bool starts;   /* a start, not what comes before one */
@@ -171,13 +171,13 @@ static void read_written_files(struct agent_job *job, const struct daemon *d)
 /* A companion is part of the replica whose network it shares. */
 static void read_replica(struct agent_job *job, const struct agent_view *a)
 {
-    const struct agent_view *host = agent_host(a);
+    const struct agent_view *host = agent_view_host(a);
     const struct agent_view *owner = host && !spec_is_standalone(&a->spec) ? host : a;
     /* Not for every partner: a companion of an earlier release may store data by its hostname. */
     const bool is_pod = owner->spec.stateful.on || owner->spec.domains_n > 0;
     const bool is_named = is_pod && !*str_or_empty(a->spec.hostname);
-    job->hostname = is_named ? container_hostname(&owner->spec, &owner->task)
-                             : container_hostname(&a->spec, &a->task);
+    job->hostname = is_named ? task_container_hostname(&owner->spec, &owner->task)
+                             : task_container_hostname(&a->spec, &a->task);
     job->replica = slot_owner_of(&owner->task, &owner->spec);
     if (str_equal(owner->task.stack, a->task.stack))
         record_copy(&stateful_type, &owner->spec.stateful, &job->replica_volumes);
@@ -209,17 +209,17 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
     job->giving_up = &a->view.daemon->giving_up;
     job->deadline_ms = lease_gate_deadline_ms(&a->view);
     job->due_ms = a->view.due_ms;
-    job->grace_ms = agent_grace_ms(&a->view);
+    job->grace_ms = agent_view_grace_ms(&a->view);
     if (spec) {
         job->quota_group = quota_group_of(&a->view);
         record_copy(&spec_type, &a->view.spec, &job->spec);
         read_volumes(job, a->view.daemon->store);
         task_storage_read(a->view.daemon, &a->view.spec, a->view.task.run > 0,
-                          agent_waits_for_storage(&a->view), &job->storage);
+                          agent_view_waits_for_storage(&a->view), &job->storage);
         job->stack = str_copy(str_or_empty(a->view.task.stack));
         if (a->view.phase == AGENT_CREATE ||
             (a->view.phase == AGENT_START && a->view.spec.pre_start_n > 0))
-            service_variables_add(a->view.daemon->store, job->stack, &job->spec);
+            kubelet_add_service_variables(a->view.daemon->store, job->stack, &job->spec);
         for (size_t i = 0; i < job->spec.mounts_n && job->service.id == 0; i++)
             if (mount_travels(&job->spec.mounts[i]))
                 store_get(a->view.daemon->store, TABLE_SERVICE, a->view.task.service_id,
@@ -236,7 +236,7 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
                                           .written = job->written,
                                           .progress = on_progress,
                                           .arg = job};
-        const struct agent_view *host = agent_host(&a->view);
+        const struct agent_view *host = agent_view_host(&a->view);
         if (host)
             task_pod_follow_scratch(&job->spec, &host->spec);
         job->skips_shared = a->view.phase == AGENT_START && init_gate_skips_shared(&a->view);
@@ -274,7 +274,7 @@ static bool on_progress(void *arg, const char *text)
  * the same name is not it. */
 static int find_image(struct agent_job *job, const struct spec *spec)
 {
-    const char *ref = container_image(spec);
+    const char *ref = task_container_image(spec);
     const char *refs[] = {ref, strstr(str_or_empty(spec->image_digest), "sha256:")};
     free(steal(&job->image));
     int rv = ERR_NOTFOUND;
@@ -343,7 +343,7 @@ static void fetch_image(struct agent_job *job, const struct spec *spec)
                                          .progress = on_progress,
                                          .arg = job};
     job->err = (struct err){0};
-    if (image_pull_with(job->runtime, container_image(spec), &options, &job->err) == 0)
+    if (image_pull_with(job->runtime, task_container_image(spec), &options, &job->err) == 0)
         name_image(job, spec);
     else if (built && job->err.code == ERR_NOTFOUND)
         err_set(&job->err, ERR_NOTFOUND,
@@ -459,7 +459,7 @@ static int prepare_mounts(struct agent_job *job, char **paths)
             continue;
         }
         if (job->owner.kept && storage_of_mount(m, NULL) == STORAGE_SLOT)
-            continue; /* slot_data_gate.h */
+            continue; /* slot_gate.h */
         if (task_files_has(&job->beside, i)) {
             rv = task_files_mount(&job->beside, i, &paths[i], &job->err);
         } else if (m->kind == MOUNT_VOLUME) {
@@ -661,7 +661,7 @@ static void start_prepared(struct agent_job *job, char *const *paths)
         err_set(&job->err, ERR_NOTFOUND, "its configs and secrets must be written again");
         return;
     }
-    if (!options_have_vm(&job->spec.options) && !job->restores &&
+    if (!vm_options_are_set(&job->spec.options) && !job->restores &&
         container_set_deadline(job->runtime, job->id, job->deadline_ms, &job->err) < 0)
         return;
     if (task_files_follow_links(&job->beside, paths, &job->err) < 0)
@@ -669,13 +669,13 @@ static void start_prepared(struct agent_job *job, char *const *paths)
     task_storage_note(job->runtime, &job->storage);
     task_files_note(&job->beside);
     image_healthcheck_fill_for(job->runtime, job->id, &job->spec.health);
-    if (container_set_quota_group(job->runtime, job->id, job->quota_group, &job->err) < 0)
+    if (quota_group_set(job->runtime, job->id, job->quota_group, &job->err) < 0)
         return;
     if (job->step != 0)
         start_step(job, paths);
     else if ((job->restores ? container_restore : container_start)(job->runtime, job->id, job->run,
                                                                    &job->err) == 0)
-        container_prepare_halt(job->runtime, job->id, job->grace_ms);
+        host_shutdown_prepare_halt(job->runtime, job->id, job->grace_ms);
 }
 
 static void work_start(void *arg)
@@ -722,7 +722,7 @@ static void run_boot(struct agent *a)
 
 void agent_run_start(struct agent *a)
 {
-    if (options_have_vm(&a->view.spec.options) || gates_have_trait(&a->view, TRAIT_RESUMES))
+    if (vm_options_are_set(&a->view.spec.options) || gates_have_trait(&a->view, TRAIT_RESUMES))
         run_boot(a);
     else
         run(a, work_start, done_start, true);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A list of agents. Its owner walks the agents, and everyone else walks their views. */
 #include "base/base.h"
-#include "node/task/agent/agent_private.h"
+#include "node/task/agent/agent_internal.h"
 
 static void link_agents(struct agent *a, struct agent *next)
 {

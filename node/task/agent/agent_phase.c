@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The edges of the state machine that agent.h draws. */
 #include "base/base.h"
-#include "node/task/agent/agent_private.h"
+#include "node/task/agent/agent_internal.h"
 
 #define TO(phase) (1U << AGENT_##phase)
 

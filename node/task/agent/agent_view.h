@@ -59,7 +59,7 @@ struct agent_view {
     int64_t wanted_ms;  /* boot time since which it waits in STAGE_START; 0: it does not */
 
     int64_t run;
-    int64_t step;       /* the init container that runs, or ran last (agent_init_containers.h) */
+    int64_t step;       /* the init container that runs, or ran last (agent_steps.h) */
     int64_t attempts;   /* restarts since it last ran long enough */
     int64_t failures;   /* of what comes before the start */
     int64_t started_ms; /* of the run under way, 0: it has not begun */
@@ -89,30 +89,30 @@ struct agent_view {
 
 /* The agent here of the task whose network that of @a shares; NULL: it has its own, or the other is
  * gone. */
-const struct agent_view *agent_host(const struct agent_view *a);
+const struct agent_view *agent_view_host(const struct agent_view *a);
 
 /* The agent here of the task that @a runs beside, for any namespace; NULL if there is none. */
-const struct agent_view *agent_partner(const struct agent_view *a);
+const struct agent_view *agent_view_partner(const struct agent_view *a);
 
 /* True when @a joins the PID or IPC namespace of another task. */
-bool agent_joins_processes(const struct agent_view *a);
+bool agent_view_joins_processes(const struct agent_view *a);
 
-/* True while it waits for storage that has held data (runtime/volume/data_loss_guard.h). */
-bool agent_waits_for_storage(const struct agent_view *a);
+/* True while it waits for storage that has held data (runtime/volume/storage_identity.h). */
+bool agent_view_waits_for_storage(const struct agent_view *a);
 
 /* True in RUN, DRAIN and STOP. */
-bool agent_is_running(const struct agent_view *a);
+bool agent_view_is_running(const struct agent_view *a);
 
 /* True when the task is to end, because its row says so or is gone, or its node was told to. */
-bool agent_should_end(const struct agent_view *a);
+bool agent_view_should_end(const struct agent_view *a);
 
 /* True when the task must not run twice (store/task/run_once.h). This may read the store. */
-bool agent_runs_once(const struct agent_view *a);
+bool agent_view_runs_once(const struct agent_view *a);
 
 /* True when its container may be running, or is being created or started. */
-bool agent_may_run(const struct agent_view *a);
+bool agent_view_may_run(const struct agent_view *a);
 
 /* How long the task may take to exit after its stop signal. */
-int64_t agent_grace_ms(const struct agent_view *a);
+int64_t agent_view_grace_ms(const struct agent_view *a);
 
 #endif

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The callbacks of agent_task_source.h for the tasks that come from the cluster's state. */
+/* The callbacks of agent_owner.h for the tasks that come from the cluster's state. */
 #include "node/cluster/member/daemon_state_for_membership.h"
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent_private.h"
+#include "node/task/agent/agent_internal.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/docker_run_gate.h"
 #include "node/task/network/netsync.h"
@@ -48,7 +48,7 @@ static void on_task_removed(struct agent *a)
     .remove = agent_run_remove, .report = report_to_leader, .request_end = propose_removal,        \
     .on_stepped = on_task_stepped, .on_removed = on_task_removed
 
-const struct agent_owner *cluster_owner_of(const struct spec *spec)
+const struct agent_owner *agent_owner_of_cluster(const struct spec *spec)
 {
     static const struct agent_policy service_policy = {0};
     static const struct agent_owner of_service = {.policy = &service_policy, CLUSTER_CALLBACKS};

@@ -5,7 +5,7 @@
 #include "base/digest.h"
 #include "base/fs/fileset.h"
 #include "runtime/bundle/container_spec.h"
-#include "runtime/container/mounts/scratch_directory.h"
+#include "runtime/container/mounts/scratch.h"
 #include "store/model.h"
 #include "store/secret/secret_variable.h"
 #include "store/spec/pre_start.h"

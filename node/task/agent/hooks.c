@@ -7,7 +7,7 @@
 #include "base/time/clock.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/task/agent/agent_private.h"
+#include "node/task/agent/agent_internal.h"
 #include "node/task/secret_mask.h"
 #include "runtime/container/exec/attach.h"
 #include "runtime/container/exec/exec.h"

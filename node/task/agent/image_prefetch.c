@@ -2,7 +2,7 @@
 #include "node/task/agent/image_prefetch.h"
 
 #include "base/base.h"
-#include "node/task/agent/task_to_container_spec.h"
+#include "node/task/agent/task_container.h"
 #include "store/spec/pre_start.h"
 
 void image_prefetch_list(const struct spec *spec, struct spec **list, size_t *n)
@@ -32,8 +32,8 @@ int image_prefetch(struct runtime *rt, const struct spec *spec, image_progress_c
                                                .is_repeated = true,
                                                .progress = progress,
                                                .arg = arg};
-    if (has_image(rt, container_image(spec)) ||
+    if (has_image(rt, task_container_image(spec)) ||
         has_image(rt, strstr(str_or_empty(spec->image_digest), "sha256:")))
         return 0;
-    return image_pull_with(rt, container_image(spec), &options, err);
+    return image_pull_with(rt, task_container_image(spec), &options, err);
 }

@@ -6,7 +6,7 @@
 /* The scheduler may end a sharer one round after the owner. */
 static bool ends_with(const struct agent_view *sharer, const struct agent_view *owner)
 {
-    return agent_should_end(sharer) ||
+    return agent_view_should_end(sharer) ||
            (owner->task.desired == DESIRED_END && !spec_is_standalone(&sharer->spec));
 }
 

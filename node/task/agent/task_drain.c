@@ -6,17 +6,17 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "cluster/bus/bus.h"
-#include "cluster/bus/link_latency.h"
+#include "cluster/bus/bus_link.h"
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
-#include "node/task/agent/agent_private.h"
+#include "node/task/agent/agent_internal.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/network/netsync.h"
 #include "node/task/network/open_requests.h"
 #include "node/task/reconcile.h"
 #include "runtime/net/tcp_connections.h"
-#include "store/task/task_outdated.h"
 #include "store/task/task_serving.h"
+#include "store/task/task_standing.h"
 
 enum {
     LEVEL_ANSWERS = 10,  /* nodes below it ignore the question */
@@ -83,13 +83,13 @@ bool task_drain_hands_over(struct store *store, const struct task *task)
     struct task *tasks;
     size_t n;
     bool found = false;
-    if (task->state != TASK_RUNNING || task_takes_requests(task) ||
+    if (task->state != TASK_RUNNING || task_serving_takes_requests(task) ||
         store_get(store, TABLE_SERVICE, task->service_id, &service) < 0 || service.removed ||
         service.stopped)
         return false;
     store_list(store, TABLE_TASK, BY_SERVICE_ID, service.id, &tasks, &n);
     for (size_t i = 0; i < n; i++)
-        found |= task_takes_requests(&tasks[i]);
+        found |= task_serving_takes_requests(&tasks[i]);
     record_free_list(&task_type, tasks, n);
     return found;
 }
@@ -182,12 +182,12 @@ static bool serves_without(struct store *store, const struct service *service,
 static bool may_take_long(const struct agent_view *a)
 {
     struct store *store = a->daemon->store;
-    const struct agent_view *host = agent_host(a);
+    const struct agent_view *host = agent_view_host(a);
     const struct task *task = host ? &host->task : &a->task;
     cleanup_of(service) struct service service = {0};
     if (a->row_gone || a->halted || a->stop.verdict != GATE_GO || task->desired != DESIRED_END ||
         store_get(store, TABLE_SERVICE, task->service_id, &service) < 0 || service.removed ||
-        service.stopped || task_is_outdated(&service, task) ||
+        service.stopped || task_standing_is_outdated(&service, task) ||
         !keeps_its_tasks(store, task->node_id))
         return false;
     if (task->slot > service.spec.replicas)
@@ -266,7 +266,7 @@ void task_drain_begin(struct agent *a)
     drain->began_ms = clock_boot_ms();
     drain->index = a->view.task.modified_index;
     drain->fixed_ms = a->view.spec.drain_ms;
-    drain->blind = a->view.spec.options.network_host || options_have_vm(&a->view.spec.options);
+    drain->blind = a->view.spec.options.network_host || vm_options_are_set(&a->view.spec.options);
     store_list(a->view.daemon->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n; i++) {
         const int64_t patience = (nodes[i].level >= LEVEL_ANSWERS ? ANSWER_MS : DRAIN_BLIND_MS) +

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Makes a starting task wait for its dependencies (store/spec/dependencies.h) that are still
+ * Makes a starting task wait for its dependencies (store/spec/needs.h) that are still
  * starting, as after a reboot. It does not wait for one that is failing or stopped: the task may be
  * of use without it. The first start of a service, and every wait for a migration, is the
  * scheduler's (scheduler/rollout/depends.h).
@@ -21,8 +21,8 @@
 #include "node/task/sleep/sleep.h"
 #include "node/task/sleep/sleep_status.h"
 #include "scheduler/placement/filter.h"
-#include "store/spec/dependencies.h"
-#include "store/task/task_outdated.h"
+#include "store/spec/needs.h"
+#include "store/task/task_standing.h"
 
 #include <sys/param.h>
 
@@ -118,7 +118,7 @@ static bool is_slot_refilled(struct store *store, const struct service *service,
                              const struct task *task)
 {
     cleanup_of(node) struct node node = {0};
-    if (slot_is_unwanted(service, task->slot))
+    if (task_standing_is_unwanted_slot(service, task->slot))
         return false;
     return service->spec.mode == MODE_REPLICATED ||
            (store_get(store, TABLE_NODE, task->node_id, &node) == 0 && node.status == NODE_UP &&

@@ -6,7 +6,7 @@
 #ifndef WHERRY_NODE_TASK_GATES_DOCKER_RUN_GATE_H
 #define WHERRY_NODE_TASK_GATES_DOCKER_RUN_GATE_H
 
-#include "node/task/agent/agent_task_source.h"
+#include "node/task/agent/agent_owner.h"
 
 /* The policy of the owners of such containers. */
 extern const struct agent_policy docker_run_policy;

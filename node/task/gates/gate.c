@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "base/text/shorten_message.h"
+#include "base/text/str_shorten.h"
 #include "node/task/agent/agent_view.h"
 
 #include <stdarg.h>

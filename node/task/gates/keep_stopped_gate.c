@@ -28,7 +28,7 @@ static struct ruling check_turn(const struct agent_view *a, const void *state,
     if (task_is_terminal(a->task.state) && (stage == STAGE_WANTED || stage == STAGE_RUN))
         return ruling_of(stage == STAGE_RUN ? GATE_SUSPEND : GATE_WAIT, REASON_STOPPING,
                          "it has already ended");
-    if (stage != STAGE_WANTED || a->task.desired != DESIRED_READY || live_gate_has_turn(a))
+    if (stage != STAGE_WANTED || a->task.desired != DESIRED_READY || live_move_gate_has_turn(a))
         return RULING_GO;
     return ruling_of(GATE_WAIT, REASON_READY, "ready; waiting for its turn");
 }

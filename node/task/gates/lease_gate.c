@@ -69,9 +69,9 @@ bool lease_gate_on_lease(const struct agent_view *a)
     struct lease_gate *gate = gate_state(a, &lease_gate);
     const int64_t until = lease_until_ms(a);
     /* A boot can take longer than a lease. */
-    const bool boots = a->phase == AGENT_START && a->busy && options_have_vm(&a->spec.options);
+    const bool boots = a->phase == AGENT_START && a->busy && vm_options_are_set(&a->spec.options);
     struct err err;
-    if ((agent_is_running(a) || boots) && until > gate->deadline_ms) {
+    if ((agent_view_is_running(a) || boots) && until > gate->deadline_ms) {
         if (container_set_deadline(a->daemon->runtime, a->id, until, &err) < 0)
             log_warn("node", "extend the deadline of %s: %s", a->id, err.msg);
         else

@@ -15,7 +15,7 @@
 #include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
-#include "node/task/storage/task_data_loss_check.h"
+#include "node/task/storage/task_storage.h"
 #include "runtime/container/lifecycle/live_checkpoint.h"
 #include "runtime/shim/protocol.h"
 #include "store/storage/volume_move.h"
@@ -42,7 +42,7 @@ static bool is_old(const struct agent_view *a)
     return live_move_is_under_way(&a->task.live) && a->task.desired == DESIRED_RUN;
 }
 
-bool live_gate_has_turn(const struct agent_view *a)
+bool live_move_gate_has_turn(const struct agent_view *a)
 {
     return a->task.live.phase >= LIVE_COPYING && a->task.desired == DESIRED_READY;
 }
@@ -338,9 +338,9 @@ static struct ruling step_live(const struct agent_view *a, void *state)
 static struct ruling check_named_volumes(const struct agent_view *a)
 {
     struct store *store = a->daemon->store;
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     const enum offsite_restore_phase phase =
-        live_gate_has_turn(a) ? RESTORE_EXCHANGING : RESTORE_FETCHING;
+        live_move_gate_has_turn(a) ? RESTORE_EXCHANGING : RESTORE_FETCHING;
     const bool has_reached = volume_move_has_reached(store, a->task.move_group, phase, &row);
     if (has_reached && phase == RESTORE_EXCHANGING)
         return RULING_GO;
@@ -363,7 +363,7 @@ static struct ruling check_live(const struct agent_view *a, const void *state,
     if (stage != STAGE_START || will_restore(gate) ||
         (gate->held_for == 0 && !live_move_is_under_way(&a->task.live)))
         return RULING_GO;
-    return live_gate_has_turn(a) && gate->next == LIVE_NONE
+    return live_move_gate_has_turn(a) && gate->next == LIVE_NONE
                ? ruling_of(GATE_WAIT, REASON_VOLUME_MOVING, "copying its memory")
                : RULING_WAIT;
 }
@@ -371,7 +371,8 @@ static struct ruling check_live(const struct agent_view *a, const void *state,
 static struct ruling copy_checkpoint(const struct agent_view *a, void *state)
 {
     const struct live_gate *gate = state;
-    if (a->phase == AGENT_START && live_gate_has_turn(a) && gate->next == LIVE_NONE && !gate->error)
+    if (a->phase == AGENT_START && live_move_gate_has_turn(a) && gate->next == LIVE_NONE &&
+        !gate->error)
         return ask_for_job(a, work_copy, done_copy);
     return RULING_GO;
 }

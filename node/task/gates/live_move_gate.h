@@ -18,6 +18,6 @@ struct agent_view;
 
 /* Return true if @a is a successor whose old task is frozen, so that it may copy the last changes
  * and start although it is still held. */
-bool live_gate_has_turn(const struct agent_view *a);
+bool live_move_gate_has_turn(const struct agent_view *a);
 
 #endif

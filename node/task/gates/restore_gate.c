@@ -7,7 +7,7 @@
 #include "node/common/daemon.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
 
 const struct restore_waits *restore_gate_waits(struct daemon *d)
 {
@@ -34,15 +34,14 @@ bool restore_gate_on_change(struct daemon *d, uint64_t tables)
     return true;
 }
 
-static char *describe_wait(const struct agent_view *a, const struct offsite_restore *row)
+static char *describe_wait(const struct agent_view *a, const struct data_operation *row)
 {
     if (row->origin == ORIGIN_MOVE)
         return str_printf("the move of %s", row->destination);
-    cleanup_free char *status = offsite_restore_status(a->daemon->store, row);
+    cleanup_free char *status = data_operation_status(a->daemon->store, row);
     /* An error may quote data, which those who see another stack's task must not see. */
-    const bool is_own =
-        row->kind == OFFSITE_IMAGE ||
-        offsite_restore_is_mounted(row, a->task.stack, a->task.service, 0, &a->spec);
+    const bool is_own = row->kind == OFFSITE_IMAGE ||
+                        data_operation_is_mounted(row, a->task.stack, a->task.service, 0, &a->spec);
     const char *error = is_own ? str_or_empty(row->error) : "";
     return str_printf("the restore of %s (%s)%s%s",
                       row->kind == OFFSITE_IMAGE ? "its image" : row->destination, status,
@@ -58,12 +57,12 @@ static struct ruling check_restore(const struct agent_view *a, const void *state
     const enum restore_stage at = stage == STAGE_FETCH ? RESTORE_BEFORE_FETCH
                                   : stage == STAGE_RUN ? RESTORE_WHILE_RUNNING
                                                        : RESTORE_BEFORE_START;
-    const struct offsite_restore *row =
+    const struct data_operation *row =
         restore_waits_find(restore_gate_waits(a->daemon), 0, &a->task, &a->spec, at);
     if (!row)
         return RULING_GO;
     cleanup_free char *purpose = describe_wait(a, row);
-    const int reason = offsite_restore_words(row).reason;
+    const int reason = data_operation_words(row).reason;
     return stage == STAGE_RUN ? ruling_of(GATE_SUSPEND, reason, "stopping for %s", purpose)
                               : ruling_of(GATE_WAIT, reason, "waits for %s", purpose);
 }
@@ -87,10 +86,10 @@ bool restore_gate_is_quiet(struct daemon *d, int64_t id)
     bool quiet = reconcile_has_read(d->task->reconcile);
     /* A fetch that began before the gate closed may be writing the deploy's files. */
     for (const struct agent_view *a = reconcile_agents(d->task->reconcile); a && quiet; a = a->next)
-        if (agent_may_run(a) || a->busy)
+        if (agent_view_may_run(a) || a->busy)
             quiet = !restore_waits_find(restore_gate_waits(d), id, &a->task, &a->spec,
-                                        agent_may_run(a) ? RESTORE_WHILE_RUNNING
-                                                         : RESTORE_BEFORE_FETCH);
+                                        agent_view_may_run(a) ? RESTORE_WHILE_RUNNING
+                                                              : RESTORE_BEFORE_FETCH);
     if (!quiet)
         return false;
     store_list(d->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
@@ -102,7 +101,7 @@ bool restore_gate_is_quiet(struct daemon *d, int64_t id)
 
 bool restore_gate_is_closed(struct daemon *d, int64_t id)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     return d->consensus && store_get(d->store, TABLE_OFFSITE_RESTORE, id, &row) == 0 &&
            row.phase == RESTORE_EXCHANGING &&
            consensus_keep_committed(d->consensus, row.modified_index) &&

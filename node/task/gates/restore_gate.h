@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * restore_gate - keep tasks stopped while they wait for their data to be restored from a backup
- * (store/offsite/offsite_restores.h).
+ * (store/offsite/data_operation.h).
  *
  * The gate depends only on the cluster's state, so it stays closed through restarts and on every
- * node. The tasks stop and start again in the way that stop_tasks_using_volume.h describes. Loop
+ * node. The tasks stop and start again in the way that volume_hold.h describes. Loop
  * thread.
  *
  * A gate (gate.h) is a check that can delay a task or stop its run. It is "closed" while it does

@@ -16,7 +16,7 @@ static struct ruling check_once(const struct agent_view *a, const void *state,
     /* The report that its last run has failed would arrive during the next one. */
     const bool row_lags = a->state == TASK_WAITING && a->task.state == TASK_RUNNING;
     if (stage != STAGE_START || (!said_waiting && !row_waits && !row_lags) || a->run_goes_on ||
-        spec_is_standalone(&a->spec) || !agent_runs_once(a))
+        spec_is_standalone(&a->spec) || !agent_view_runs_once(a))
         return RULING_GO;
     return ruling_of(GATE_WAIT, REASON_READY, "ready to start");
 }

@@ -16,11 +16,11 @@ struct partner_gate {
 /* The partner may keep exiting, but its PID and IPC namespaces can only be joined while it runs. */
 static bool has_partner(const struct agent_view *a)
 {
-    const struct agent_view *partner = agent_partner(a);
+    const struct agent_view *partner = agent_view_partner(a);
     if (!partner || !partner->has_netns)
         return task_beside(&a->task) == 0;
-    const bool started =
-        partner->phase == AGENT_RUN || (partner->phase == AGENT_DELAY && !agent_joins_processes(a));
+    const bool started = partner->phase == AGENT_RUN ||
+                         (partner->phase == AGENT_DELAY && !agent_view_joins_processes(a));
     return (started && partner->step == 0) || spec_is_standalone(&a->spec);
 }
 
@@ -37,14 +37,15 @@ static struct ruling check_partner(const struct agent_view *a, const void *state
                                    enum gate_stage stage)
 {
     const struct partner_gate *gate = state;
-    const bool joins = stage == STAGE_CREATE || (stage == STAGE_START && agent_joins_processes(a) &&
-                                                 !spec_is_standalone(&a->spec));
+    const bool joins =
+        stage == STAGE_CREATE ||
+        (stage == STAGE_START && agent_view_joins_processes(a) && !spec_is_standalone(&a->spec));
     if (joins && !has_partner(a) && sidecar_gate_place(a) == 0)
         return ruling_of(GATE_WAIT, REASON_WAITING_FOR_NETWORK,
                          "waits for the task whose %s it shares",
                          a->task.network_task ? "network" : "namespace");
     const struct agent_view *partner =
-        stage == STAGE_RUN && gate->host_run ? agent_partner(a) : NULL;
+        stage == STAGE_RUN && gate->host_run ? agent_view_partner(a) : NULL;
     if (partner && partner->run != gate->host_run && follows_ipc_namespace(&a->spec) &&
         has_partner(a))
         return ruling_of(GATE_RESTART, REASON_STOPPING,
@@ -55,7 +56,7 @@ static struct ruling check_partner(const struct agent_view *a, const void *state
 static struct ruling note_partner_run(const struct agent_view *a, void *state)
 {
     struct partner_gate *gate = state;
-    const struct agent_view *partner = *str_or_empty(a->spec.ipc_of) ? agent_partner(a) : NULL;
+    const struct agent_view *partner = *str_or_empty(a->spec.ipc_of) ? agent_view_partner(a) : NULL;
     gate->host_run = partner ? partner->run : 0;
     return RULING_GO;
 }
@@ -75,7 +76,7 @@ static struct ruling wake_companions(const struct agent_view *a, void *state)
     for (const struct agent_view *other = reconcile_agents(a->daemon->task->reconcile); other;
          other = other->next)
         if (task_beside(&other->task) == a->task_id &&
-            (other->phase == AGENT_CREATE || agent_joins_processes(other)))
+            (other->phase == AGENT_CREATE || agent_view_joins_processes(other)))
             reconcile_wake(a->daemon->task->reconcile);
     return RULING_GO;
 }

@@ -7,7 +7,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job_pools.h"
 #include "node/task/agent/agent_view.h"
-#include "node/task/agent/task_init_and_scratch.h"
+#include "node/task/agent/task_pod.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/init_gate.h"
 #include "node/task/reconcile.h"
@@ -29,7 +29,7 @@ static const struct sidecar_gate *state_of(const struct agent_view *a)
 int sidecar_gate_place(const struct agent_view *a)
 {
     const struct agent_view *host =
-        a->spec.sidecar && !agent_joins_processes(a) ? agent_host(a) : NULL;
+        a->spec.sidecar && !agent_view_joins_processes(a) ? agent_view_host(a) : NULL;
     if (!host)
         return state_of(a)->place;
     const struct early_sidecar *early = spec_early_sidecar(&host->spec, a->task.service);
@@ -113,7 +113,7 @@ static struct ruling wait_for_first(const struct agent_view *host, size_t n)
 static struct ruling check_turn(const struct agent_view *host, size_t at)
 {
     const struct early_sidecar *early = &host->spec.lifecycle.early_sidecars[at];
-    const bool has_run = agent_is_running(host) || host->phase == AGENT_DELAY;
+    const bool has_run = agent_view_is_running(host) || host->phase == AGENT_DELAY;
     if (host->has_netns && has_run && comes_before(early, host->step))
         return RULING_GO;
     if (host->phase == AGENT_START && state_of(host)->knows_next_step &&
@@ -130,7 +130,7 @@ static struct ruling check_sidecars(const struct agent_view *a, const void *stat
     const int place = stage == STAGE_CREATE || stage == STAGE_START ? sidecar_gate_place(a) : 0;
     const size_t n = a->spec.lifecycle.early_sidecars_n;
     if (place > 0)
-        return agent_host(a) ? check_turn(agent_host(a), (size_t)place - 1) : RULING_WAIT;
+        return agent_view_host(a) ? check_turn(agent_view_host(a), (size_t)place - 1) : RULING_WAIT;
     if (stage != STAGE_START || n == 0)
         return RULING_GO;
     return gate->knows_next_step ? wait_for_first(a, n) : RULING_WAIT;

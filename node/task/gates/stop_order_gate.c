@@ -11,8 +11,8 @@
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/sidecar_gate.h"
 #include "node/task/reconcile.h"
-#include "store/spec/stops_before.h"
-#include "store/task/task_outdated.h"
+#include "store/spec/stop_order.h"
+#include "store/task/task_standing.h"
 
 /* True if @sidecar has started before @a, which is its host or another sidecar of that. */
 static bool is_earlier_sidecar(const struct agent_view *sidecar, const struct agent_view *a)
@@ -26,11 +26,11 @@ static bool is_earlier_sidecar(const struct agent_view *sidecar, const struct ag
 /* The scheduler may end a sidecar before its host if their service is stopped or scaled down. */
 static bool ends_with_host(const struct agent_view *sidecar)
 {
-    const struct agent_view *host = agent_host(sidecar);
+    const struct agent_view *host = agent_view_host(sidecar);
     cleanup_of(service) struct service service = {0};
-    return !host || agent_should_end(host) ||
+    return !host || agent_view_should_end(host) ||
            (store_get(host->daemon->store, TABLE_SERVICE, host->task.service_id, &service) == 0 &&
-            slot_is_unwanted(&service, host->task.slot));
+            task_standing_is_unwanted_slot(&service, host->task.slot));
 }
 
 static bool are_suspended_together(const struct agent_view *a, const struct agent_view *b)
@@ -44,7 +44,7 @@ static bool task_stops_before(const void *items, size_t first_at, size_t then_at
 {
     const struct agent_view *const *agents = items;
     const struct agent_view *first = agents[first_at], *then = agents[then_at];
-    if (!agent_is_running(first))
+    if (!agent_view_is_running(first))
         return false;
     if (is_earlier_sidecar(then, first))
         return ends_with_host(then) || are_suspended_together(first, then);
@@ -54,8 +54,8 @@ static bool task_stops_before(const void *items, size_t first_at, size_t then_at
         return false;
     cleanup_of(needs) struct needs needs =
         needs_read(first->daemon->store, first->task.stack, &first->spec);
-    return spec_stops_before(&first->spec, &needs, first->task.stack, then->task.stack,
-                             then->task.service);
+    return stop_order_is_before(&first->spec, &needs, first->task.stack, then->task.stack,
+                                then->task.service);
 }
 
 static bool waits_for_other_stop(const struct agent_view *a)
@@ -66,7 +66,7 @@ static bool waits_for_other_stop(const struct agent_view *a)
     for (const struct agent_view *b = reconcile_agents(a->daemon->task->reconcile); b; b = b->next)
         if (b != a)
             ARRAY_ADD(agents, n) = b;
-    return stop_must_wait(agents, n, 0, task_stops_before);
+    return stop_order_must_wait(agents, n, 0, task_stops_before);
 }
 
 static struct ruling check_stop_order(const struct agent_view *a, const void *state,

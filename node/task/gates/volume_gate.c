@@ -49,7 +49,7 @@ bool volume_gate_is_in_use(const struct daemon *d, const char *name)
     if (!reconcile_has_read(d->task->reconcile))
         return true;
     for (const struct agent_view *a = reconcile_agents(d->task->reconcile); a; a = a->next)
-        for (size_t i = 0; i < a->spec.mounts_n && agent_may_run(a); i++)
+        for (size_t i = 0; i < a->spec.mounts_n && agent_view_may_run(a); i++)
             if (a->spec.mounts[i].kind == MOUNT_VOLUME && str_equal(a->spec.mounts[i].source, name))
                 return true;
     return false;

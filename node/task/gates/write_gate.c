@@ -69,7 +69,7 @@ static void add_neighbours(struct claimants *all, const struct agent_view *a)
          b = b->next) {
         if (b->task.service_id == a->task.service_id || b->spec.mounts_n == 0)
             continue;
-        const bool runs = b->run > 0 && agent_may_run(b);
+        const bool runs = b->run > 0 && agent_view_may_run(b);
         const bool will_run =
             b->task.desired == DESIRED_RUN && !b->row_gone && !task_is_terminal(b->state);
         cleanup_free char *storage =

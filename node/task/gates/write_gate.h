@@ -14,7 +14,7 @@
 struct agent_view;
 
 /* Return true if the rule makes @a wait for another task of its slot. The slot's volumes may be
- * taken over only afterwards, and the task starts only with them (slot_data_gate.h). */
+ * taken over only afterwards, and the task starts only with them (slot_gate.h). */
 bool write_gate_awaits_predecessor(const struct agent_view *a);
 
 #endif

@@ -23,8 +23,8 @@
 #include "node/task/health/early_success.h"
 #include "node/task/health/health_log.h"
 #include "node/task/health/image_healthcheck.h"
+#include "node/task/health/listening.h"
 #include "node/task/health/liveness.h"
-#include "node/task/health/track_listening_ports.h"
 #include "node/task/reconcile.h"
 
 #include <sys/param.h>

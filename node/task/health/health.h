@@ -41,7 +41,7 @@ struct health {
     /* When the first and the last success of this run came that did not count (early_success.h). */
     int64_t first_early_ms, last_early_ms;
 
-    struct task_ports ports;   /* track_listening_ports.h */
+    struct task_ports ports;   /* listening.h */
     char *listening;           /* as in struct task (inherited_ports.h); may be NULL */
     bool listening_changed;    /* since it was last reported */
     int64_t listening_read_ms; /* 0: not in this run */

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "node/task/agent/agent_view.h"
+#include "node/task/health/listening.h"
 #include "node/task/health/port_list.h"
-#include "node/task/health/track_listening_ports.h"
 #include "node/task/sleep/sleep.h"
 
 enum {

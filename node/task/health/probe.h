@@ -30,7 +30,7 @@ struct probe {
     char *service; /* gRPC; "": the server as a whole */
     bool https;    /* HTTP: over TLS, whatever its certificate is */
     struct pair
-        *headers; /* HTTP: valid ones (store/spec/health_check.h); each replaces a default */
+        *headers; /* HTTP: valid ones (store/spec/health_checks.h); each replaces a default */
     size_t headers_n;
     /* HTTP: as a kubelet does, follow redirects to the same address, and judge the last answer. */
     bool follows_redirects;

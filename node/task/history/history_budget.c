@@ -19,7 +19,7 @@ struct share_range {
     struct history_share *from, *to;
 };
 
-int64_t history_disk_limit(int64_t held_bytes, int64_t free_bytes)
+int64_t history_budget_disk_limit(int64_t held_bytes, int64_t free_bytes)
 {
     return MAX(HISTORY_MIN_BYTES, held_bytes / DISK_PART + free_bytes / DISK_PART);
 }
@@ -73,7 +73,7 @@ static void shrink_to(struct share_range all, enum measure measure, int64_t limi
     }
 }
 
-void history_fit(struct history_share *shares, size_t n, int64_t budget_bytes)
+void history_budget_fit(struct history_share *shares, size_t n, int64_t budget_bytes)
 {
     const struct share_range all = {shares, shares + n};
     check(budget_bytes >= 0);

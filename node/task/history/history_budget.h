@@ -25,16 +25,16 @@ struct history_share {
     int64_t service_id;
     int64_t task_id; /* a lower one is older */
     int64_t slot;    /* its replica's number */
-    int64_t bytes;   /* its size on disk; history_fit() lowers it, to 0 for deletion */
+    int64_t bytes;   /* its size on disk; history_budget_fit() lowers it, to 0 for deletion */
     void *owner;     /* for the caller's own use */
 };
 
 /* Return how much a history of @held_bytes may keep on a disk with @free_bytes. That is a tenth of
  * the space that would be free without the history, but at least HISTORY_MIN_BYTES. */
-int64_t history_disk_limit(int64_t held_bytes, int64_t free_bytes);
+int64_t history_budget_disk_limit(int64_t held_bytes, int64_t free_bytes);
 
 /* Lower the bytes of the @n @shares until they fit @budget_bytes and the limits above. This changes
  * their order. */
-void history_fit(struct history_share *shares, size_t n, int64_t budget_bytes);
+void history_budget_fit(struct history_share *shares, size_t n, int64_t budget_bytes);
 
 #endif

@@ -227,7 +227,7 @@ static int64_t disk_limit(const struct task_history *h)
         return INT64_MAX;
     return space_is_short(h->daemon)
                ? HISTORY_MIN_BYTES
-               : history_disk_limit(h->held_bytes, (int64_t)(fs.f_bavail * fs.f_frsize));
+               : history_budget_disk_limit(h->held_bytes, (int64_t)(fs.f_bavail * fs.f_frsize));
 }
 
 static int64_t configured_limit(const struct daemon *d)
@@ -270,7 +270,7 @@ static void sweep(struct task_history *h, bool is_current)
     const size_t n = list_shares(h, is_current, shares);
     const int64_t on_disk = disk_limit(h);
     const int64_t configured = is_current ? configured_limit(h->daemon) : INT64_MAX;
-    history_fit(shares, n, MIN(on_disk, configured));
+    history_budget_fit(shares, n, MIN(on_disk, configured));
     for (size_t i = 0; i < n; i++) {
         struct earlier_task *task = shares[i].owner;
         if (shares[i].bytes == task->bytes)

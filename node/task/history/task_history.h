@@ -2,7 +2,7 @@
 /*
  * task_history - the tasks that this node has removed, with their logs.
  *
- * Each is an "earlier task" (ended_task_log.h). The cluster's state forgets a task once it has
+ * Each is an "earlier task" (earlier_task.h). The cluster's state forgets a task once it has
  * ended, so readers ask every node, with the API call logs.kept. Whoever removes a container does
  * this:
  *
@@ -17,7 +17,7 @@
 #ifndef WHERRY_NODE_TASK_HISTORY_TASK_HISTORY_H
 #define WHERRY_NODE_TASK_HISTORY_TASK_HISTORY_H
 
-#include "node/task/history/ended_task_log.h"
+#include "node/task/history/earlier_task.h"
 
 struct agent_view;
 struct daemon;

@@ -6,7 +6,7 @@
 #include "base/net/hostport.h"
 #include "node/common/daemon.h"
 #include "node/network/mesh/mesh.h"
-#include "node/network/mesh/nat_traversal.h"
+#include "node/network/mesh/routing.h"
 #include "node/task/agent/shared_network.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/restore_gate.h"
@@ -15,7 +15,7 @@
 #include "node/task/network/netpaths.h"
 #include "node/task/network/netstate_egress.h"
 #include "node/task/network/netstate_identities.h"
-#include "node/task/network/same_site_nodes.h"
+#include "node/task/network/own_site.h"
 #include "node/task/network/task_specs.h"
 #include "node/task/reconcile.h"
 #include "runtime/container/oci/oci.h"
@@ -25,8 +25,8 @@
 #include "store/network/service_names.h"
 #include "store/network/task_network.h"
 #include "store/network/ui_site.h"
-#include "store/offsite/offsite_restores.h"
-#include "store/spec/runs_beside.h"
+#include "store/offsite/data_operation.h"
+#include "store/spec/companion.h"
 #include "store/task/task_serving.h"
 
 #include <arpa/inet.h>
@@ -473,7 +473,7 @@ static void add_remotes(struct netstate *net, const struct task *tasks, size_t n
         max += 2 * tasks[i].addresses_n;
     net->remotes = mem_alloc(max, sizeof(*net->remotes));
     for (size_t i = 0; i < n; i++) {
-        if (!task_network_lasts(&tasks[i], tasks, n) || !is_peer(net, tasks[i].node_id) ||
+        if (!companion_network_lasts(&tasks[i], tasks, n) || !is_peer(net, tasks[i].node_id) ||
             netstate_is_given_up(net, &tasks[i]))
             continue;
         for (size_t k = 0; k < 2 * tasks[i].addresses_n; k++) {
@@ -525,7 +525,7 @@ static struct serving find_serving(const struct netstate *net, const struct netp
     struct serving serving = {
         .tasks = mem_alloc(n, sizeof(*serving.tasks)), .all = tasks, .all_n = n, .paths = paths};
     for (size_t i = 0; i < n; i++)
-        if (task_takes_requests(&tasks[i]) && tasks[i].addresses_n > 0 &&
+        if (task_serving_takes_requests(&tasks[i]) && tasks[i].addresses_n > 0 &&
             is_reached(net, tasks[i].node_id))
             serving.tasks[serving.n++] = &tasks[i];
     qsort(serving.tasks, serving.n, sizeof(*serving.tasks), compare_serving);
@@ -586,7 +586,7 @@ static const struct task **serving_in_slot(const struct netstate *net,
         if (task->service_id == service->id && task->slot == slot &&
             is_reached(net, task->node_id) &&
             (unready ? task->desired != DESIRED_READY && !task_is_terminal(task->state)
-                     : task_takes_requests(task) &&
+                     : task_serving_takes_requests(task) &&
                            task_traffic_rank(task, spec_requires_readiness(&service->spec)) !=
                                TRAFFIC_NEVER))
             ARRAY_ADD(tasks, *ret_n) = task;
@@ -905,7 +905,7 @@ static void gather_service(void *arg, const void *row)
     if (!service->removed && !rollout_is_settled(service->rollout))
         gather_dropped(g, service);
     g->has_sites |= service->spec.routes_n > 0;
-    netstate_add_identities(net, service, g->tasks, g->tasks_n);
+    netstate_identities_add(net, service, g->tasks, g->tasks_n);
     for (size_t k = 0; k < 2 * service->addresses_n; k++)
         add_service(net, service, NULL, &service->addresses[k / 2], k % 2, g->serving);
     for (size_t k = 0; k < 2 * service->name_addresses_n; k++) {
@@ -947,7 +947,7 @@ bool netstate_init(struct netstate *net, struct daemon *d, const struct netpaths
     store_list(d->store, TABLE_TASK, BY_NONE, 0, &tasks, &tasks_n);
     add_networks(net, d->store);
     add_endpoints(net, d, reconcile_agents(d->task->reconcile));
-    netstate_add_egress(net, d, reconcile_agents(d->task->reconcile));
+    netstate_egress_add(net, d, reconcile_agents(d->task->reconcile));
     add_peers(net, d, paths);
     add_remotes(net, tasks, tasks_n);
     struct serving serving = find_serving(net, paths, tasks, tasks_n);

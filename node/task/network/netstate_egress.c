@@ -26,7 +26,7 @@ static struct egress_service *service_of(struct egress_state *state, struct stor
     return service;
 }
 
-void netstate_add_egress(struct netstate *net, struct daemon *d, const struct agent_view *agents)
+void netstate_egress_add(struct netstate *net, struct daemon *d, const struct agent_view *agents)
 {
     struct egress_state *state = &net->egress;
     int64_t unrestricted = 0; /* the last such service: replicas mostly follow each other */

@@ -13,6 +13,6 @@ struct netstate;
 /* Fill net->egress with the rules for the containers in net->endpoints, and take restricted
  * containers out of their macvlan networks. @agents is the linked list of tasks from which the
  * endpoints were made, in the same order. @net owns what is added. */
-void netstate_add_egress(struct netstate *net, struct daemon *d, const struct agent_view *agents);
+void netstate_egress_add(struct netstate *net, struct daemon *d, const struct agent_view *agents);
 
 #endif

@@ -5,7 +5,7 @@
 #include "node/task/network/netstate.h"
 #include "store/model.h"
 #include "store/network/task_network.h"
-#include "store/spec/runs_beside.h"
+#include "store/spec/companion.h"
 
 /* Read the address of one family that the @n addresses in @list have in a network. */
 static bool address_in(const struct task_address *list, size_t n, int64_t network_id, bool six,
@@ -35,7 +35,7 @@ static void add_identity(struct netstate *net, const struct network_identity *id
     net->state.identities = net->identities;
 }
 
-void netstate_add_identities(struct netstate *net, const struct service *service,
+void netstate_identities_add(struct netstate *net, const struct service *service,
                              const struct task *tasks, size_t n)
 {
     if (!task_network_is_one_host(&service->spec))
@@ -51,7 +51,7 @@ void netstate_add_identities(struct netstate *net, const struct service *service
                        &identity.task))
             continue;
         for (const struct task *task = tasks; task < tasks + n; task++)
-            if (task->service_id == service->id && task_network_lasts(task, tasks, n) &&
+            if (task->service_id == service->id && companion_network_lasts(task, tasks, n) &&
                 address_in(task->addresses, task->addresses_n, own->network_id, six,
                            &identity.task) &&
                 !netstate_is_given_up(net, task))

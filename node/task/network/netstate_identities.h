@@ -16,7 +16,7 @@ struct task;
 
 /* Add the identities of @service to @net, which must have its endpoints. The @n @tasks are all of
  * the cluster's. Pure. */
-void netstate_add_identities(struct netstate *net, const struct service *service,
+void netstate_identities_add(struct netstate *net, const struct service *service,
                              const struct task *tasks, size_t n);
 
 #endif

@@ -9,13 +9,13 @@
 #include "node/common/daemon.h"
 #include "node/network/mesh/mesh.h"
 #include "node/task/daemon_state_for_tasks.h"
-#include "node/task/network/fast_path_offload.h"
 #include "node/task/network/netpath.h"
 #include "node/task/network/netpaths.h"
 #include "node/task/network/netstate.h"
+#include "node/task/network/offload.h"
 #include "node/task/reconcile.h"
 #include "runtime/net/fastpath/fastpath.h"
-#include "runtime/net/net_config_watch.h"
+#include "runtime/net/netwatch.h"
 #include "runtime/net/network.h"
 
 #include <linux/netlink.h>

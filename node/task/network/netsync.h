@@ -4,7 +4,7 @@
  *
  * Has the whole network state made (netstate.h) from the store and from the containers that are
  * here, and applies it on a thread of its own: at every change, once for many, when others
- * changed something of the kernel's network (net_config_watch.h), so that what they took away comes
+ * changed something of the kernel's network (netwatch.h), so that what they took away comes
  * back, and every few seconds, so that what processes of the machine listen on is left to them.
  * Loop thread.
  */

@@ -9,7 +9,7 @@
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_state_for_tasks.h"
-#include "node/task/quota/claim_node_share.h"
+#include "node/task/quota/quota_claims.h"
 #include "node/task/reconcile.h"
 #include "node/task/sleep/sleep.h"
 
@@ -212,7 +212,7 @@ struct quota_keeper *quota_keeper_new(struct daemon *d)
 static bool has_quota(const struct agent_view *a)
 {
     cleanup_of(quota_cover) struct quota_cover cover;
-    quota_cover_get(a->daemon->store, a->task.stack, &cover);
+    quota_scope_cover_get(a->daemon->store, a->task.stack, &cover);
     return cover.quotas_n > 0;
 }
 
@@ -322,7 +322,7 @@ void quota_name_memory_limit(const struct agent_view *a, char *out, size_t size)
     }
     cleanup_of(quota_cover) struct quota_cover cover;
     cleanup_buf struct buf text = BUF_INIT;
-    quota_cover_get(a->daemon->store, a->task.stack, &cover);
+    quota_scope_cover_get(a->daemon->store, a->task.stack, &cover);
     for (size_t i = 0; i < cover.quotas_n; i++)
         if (cover.quotas[i].limits.memory_bytes > 0)
             buf_printf(&text, "%s %s %s", text.len ? " or of" : "the quota of",

@@ -2,13 +2,13 @@
 /*
  * quota_keeper - keeps this node's tasks within their quotas.
  *
- * It runs a round (quota_cgroup_limits.h) after each change of the state, and every few seconds
+ * It runs a round (quota_round.h) after each change of the state, and every few seconds
  * while a task here has a quota. Then it claims the memory that the node is due, gives back the
  * rest, and tells the cluster which limits were reached. Without quotas it does nothing. Loop
  * thread.
  *
  * A "round" measures the tasks and sets the limits of their cgroups. To "claim" memory is to ask
- * the cluster for this node's part of a quota (claim_node_share.h).
+ * the cluster for this node's part of a quota (quota_claims.h).
  */
 #ifndef WHERRY_NODE_TASK_QUOTA_QUOTA_KEEPER_H
 #define WHERRY_NODE_TASK_QUOTA_QUOTA_KEEPER_H

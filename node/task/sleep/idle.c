@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "node/task/network/open_requests.h"
-#include "runtime/net/detect_incoming_requests.h"
 #include "runtime/net/tcp_connections.h"
+#include "runtime/net/traffic_watch.h"
 
 enum {
     RECHECK_PART = 4, /* a late response is delayed by at most this part of its time */

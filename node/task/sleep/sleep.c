@@ -17,16 +17,16 @@
 #include "node/task/sleep/idle.h"
 #include "node/task/sleep/sleep_status.h"
 #include "node/task/sleep/wake_order.h"
-#include "node/task/storage/slot_data_gate.h"
+#include "node/task/storage/slot_gate.h"
 #include "runtime/container/exec/attach.h"
 #include "runtime/container/inspect/processes.h"
 #include "runtime/container/inspect/stats.h"
 #include "runtime/container/lifecycle/idle_sleep.h"
-#include "runtime/net/detect_incoming_requests.h"
-#include "runtime/net/hold_packets_while_stopped.h"
 #include "runtime/net/listeners.h"
 #include "runtime/net/netns.h"
+#include "runtime/net/packet_hold.h"
 #include "runtime/net/tcp_connections.h"
+#include "runtime/net/traffic_watch.h"
 #include "runtime/swap/swap_out.h"
 #include "runtime/swap/working_set.h"
 #include "store/storage/write_rule.h"
@@ -387,7 +387,7 @@ static const struct memory_room *sleepers_room(struct sleepers *all)
 {
     const int64_t now = clock_boot_ms();
     if (now - all->room_ms >= ROOM_FRESH_MS) {
-        all->room = memory_room_read(all->daemon->runtime);
+        all->room = swap_out_read_room(all->daemon->runtime);
         all->room_ms = now;
     }
     return &all->room;
@@ -746,7 +746,7 @@ static void attempt_freeze(struct sleep_job *job)
     /* One that should stop does so once its connections are closed. */
     asleep.kind = job->spec.sleep.mode == SLEEP_STOP ? TRAFFIC_CLOSE : TRAFFIC_DATA;
     if (traffic_watch_set(job->watch, &asleep, err) == 0 && is_still_idle(job) &&
-        container_freeze_idle(job->runtime, job->id, job->idle_ms, err) == 0)
+        idle_sleep_freeze(job->runtime, job->id, job->idle_ms, err) == 0)
         job->result.state = SLEEPER_FROZEN;
     else
         traffic_watch_set(job->watch, &job->filter, &ignored);
@@ -766,7 +766,7 @@ static void attempt_stop(struct sleep_job *job)
     if (packet_hold_begin(job->netns, &job->ports, &job->hold, err) < 0)
         return;
     if (is_still_idle(job) && !job->result.verdict.has_peers &&
-        container_note_stop(job->runtime, job->id, job->run, &job->ports, job->idle_ms, err) == 0)
+        idle_sleep_note_stop(job->runtime, job->id, job->run, &job->ports, job->idle_ms, err) == 0)
         job->result.state = SLEEPER_STOPPING;
     else
         release(job);
@@ -823,7 +823,7 @@ static void work_watch(void *arg)
     struct err err;
     /* Already now, so that the kernel can make room for a crowd rather than kill it. */
     if (job->spec.sleep.mode == SLEEP_FREEZE)
-        container_allow_swap(job->runtime, job->id);
+        swap_out_allow(job->runtime, job->id);
     if (frozen)
         job->filter.kind = job->spec.sleep.mode == SLEEP_STOP ? TRAFFIC_CLOSE : TRAFFIC_DATA;
     if (traffic_watch_open(job->netns, &job->filter, &job->watch, &job->result.err) < 0)
@@ -926,7 +926,7 @@ static void work_release(void *arg)
 {
     struct sleep_job *job = arg;
     release(job);
-    container_drop_stop_note(job->runtime, job->id);
+    idle_sleep_drop_stop_note(job->runtime, job->id);
 }
 
 /* Deliver what is held, and remove the stop note. It has no handler. */
@@ -953,14 +953,14 @@ static void sleeper_run_recheck(struct sleeper *s)
 static void work_thaw(void *arg)
 {
     struct sleep_job *job = arg;
-    container_wake(job->runtime, job->id);
+    idle_sleep_wake(job->runtime, job->id);
 }
 
 static void work_thaw_from_swap(void *arg)
 {
     struct sleep_job *job = arg;
-    container_wake(job->runtime, job->id);
-    container_swap_in(job->runtime, job->id);
+    idle_sleep_wake(job->runtime, job->id);
+    swap_out_undo(job->runtime, job->id);
 }
 
 /* Thaw it, and with @from_swap read ahead what it will need. This and the functions below do not
@@ -997,7 +997,7 @@ struct swap_job {
 static void work_swap_out(void *arg)
 {
     struct swap_job *job = arg;
-    container_swap_out(job->runtime, job->id, &job->cancel);
+    swap_out_container(job->runtime, job->id, &job->cancel);
 }
 
 static void done_swap_out(void *arg)
@@ -1165,7 +1165,7 @@ static void step_awake(struct sleeper *s, int64_t now)
         sleeper_run_watch(s);
     } else if (now - s->traffic_ms < sleeper_idle_ms(s)) {
         s->cpu_ms = 0;
-    } else if (!is_well(a) || agent_runs_once(a)) {
+    } else if (!is_well(a) || agent_view_runs_once(a)) {
         stay_awake(s, AWAKE_NOT_WELL, 0);
     } else if (has_companion(a)) {
         stay_awake(s, AWAKE_SHARED_NETWORK, ATTEMPT_AGAIN_MS);
@@ -1376,7 +1376,7 @@ static struct ruling on_sleep_polled(const struct agent_view *a, void *state,
 
 void sleep_on_touched(const struct agent_view *a)
 {
-    if (sleep_is_stopped(a) && container_is_wanted(a->daemon->runtime, a->id))
+    if (sleep_is_stopped(a) && idle_sleep_is_wanted(a->daemon->runtime, a->id))
         sleeper_want(sleeper_find(a));
 }
 
@@ -1471,7 +1471,7 @@ static void release_sleeper(void *state)
 static struct ruling step_sleep(const struct agent_view *a, void *state)
 {
     struct sleep_gate *gate = state;
-    const bool ending = agent_should_end(a);
+    const bool ending = agent_view_should_end(a);
     if (!gate->sleeper && (!a->spec.sleep.after_ms || a->phase != AGENT_RUN))
         return RULING_GO;
     struct sleeper *s = sleeper_of(a, gate);
@@ -1574,7 +1574,7 @@ static struct ruling on_sleep_adopted(const struct agent_view *a, void *state,
         return RULING_GO;
     const bool runs = found->status == CONTAINER_RUNNING;
     const bool noted = a->spec.sleep.mode == SLEEP_STOP || !runs
-                           ? container_has_stop_note(a->daemon->runtime, a->id, a->run, &ports)
+                           ? idle_sleep_has_stop_note(a->daemon->runtime, a->id, a->run, &ports)
                            : false;
     if (!found->asleep && !noted)
         return RULING_GO;

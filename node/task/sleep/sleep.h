@@ -7,7 +7,7 @@
  *
  * The task keeps its address and stays running and healthy in the state, so every node goes on
  * sending to it, and neither sleeping nor waking needs a leader or writes to the log. The kernel
- * queues the packets for a frozen task, and hold_packets_while_stopped.h keeps the packets for a
+ * queues the packets for a frozen task, and packet_hold.h keeps the packets for a
  * stopped task.
  *
  * No request is missed, because the watch for traffic begins before the task is judged idle, and
@@ -32,7 +32,7 @@ struct agent_view;
 struct sleeper;
 struct daemon;
 
-/* Wake a stopped sleeper if container_use() is waiting for it, as for an exec. Call this when the
+/* Wake a stopped sleeper if idle_sleep_use() is waiting for it, as for an exec. Call this when the
  * container's file in container_exits_dir() was touched. */
 void sleep_on_touched(const struct agent_view *a);
 
@@ -44,7 +44,7 @@ void sleep_give_up(const struct agent_view *a);
  * reported to the cluster, and its start does not count as a restart. */
 bool sleep_is_hidden(const struct agent_view *a);
 
-/* Return true while the task of @a is stopped to sleep, or is about to be. container_use() would
+/* Return true while the task of @a is stopped to sleep, or is about to be. idle_sleep_use() would
  * start it. */
 bool sleep_is_stopped(const struct agent_view *a);
 

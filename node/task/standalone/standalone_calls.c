@@ -32,7 +32,7 @@ static struct standalone_item *find_for(struct standalone *all, struct api_call 
 static void fail_busy(struct api_call *c, const struct standalone_item *it)
 {
     api_fail_with(c, ERR_BUSY, "container %s is being %s: try again", it->record.id,
-                  agent_should_end(it->view) ? "removed" : "stopped");
+                  agent_view_should_end(it->view) ? "removed" : "stopped");
 }
 
 static bool is_idle(const struct standalone_item *it)
@@ -56,9 +56,9 @@ void standalone_begin(struct standalone *all, struct api_call *c, const char *id
         return;
     const struct agent_view *a = it->view;
     const bool is_started = standalone_is_wanted(it) && a->run >= a->spec.solo.run;
-    if (agent_should_end(a) || (agent_is_running(a) && !is_started))
+    if (agent_view_should_end(a) || (agent_view_is_running(a) && !is_started))
         fail_busy(c, it);
-    else if (agent_is_running(a))
+    else if (agent_view_is_running(a))
         api_reply(c, &(struct empty){0});
     else if (is_started && a->phase == AGENT_START && !a->ready)
         standalone_wait(it, c, WAITS_START);
@@ -76,7 +76,7 @@ void standalone_end(struct standalone *all, struct api_call *c, const char *id,
         api_fail_with(c, ERR_INVALID, "the stop timeout must be between 0 and 24h");
         return;
     }
-    if (agent_should_end(it->view)) {
+    if (agent_view_should_end(it->view)) {
         fail_busy(c, it);
         return;
     }
@@ -90,7 +90,7 @@ void standalone_remove(struct standalone *all, struct api_call *c, const char *i
     struct standalone_item *it = find_for(all, c, id);
     if (!it)
         return;
-    if (!force && !is_idle(it) && !agent_should_end(it->view)) {
+    if (!force && !is_idle(it) && !agent_view_should_end(it->view)) {
         api_fail_with(
             c, ERR_CONFLICT,
             "container %s is running: run 'wherry container stop %s' first, or use rm --force", id,
@@ -128,7 +128,7 @@ void standalone_idle(struct standalone *all, struct api_call *c, bool anywhere)
         return;
     }
     for (const struct standalone_item *it = all->items; it; it = it->next) {
-        if (!it->agent || !is_idle(it) || agent_should_end(it->view))
+        if (!it->agent || !is_idle(it) || agent_view_should_end(it->view))
             continue;
         LIST_ADD(reply.ids) = str_copy(it->record.id);
     }

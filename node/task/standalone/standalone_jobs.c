@@ -4,13 +4,13 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/log.h"
-#include "node/task/agent/task_to_container_spec.h"
+#include "node/task/agent/task_container.h"
 #include "node/task/standalone/standalone.h"
 #include "node/task/storage/slot_mounts.h"
-#include "node/task/storage/task_data_loss_check.h"
+#include "node/task/storage/task_storage.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/container/lifecycle/host_shutdown.h"
-#include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
 #include "runtime/volume/volume.h"
@@ -233,7 +233,7 @@ void standalone_work_start(struct standalone_job *job)
     if (!job->record.network_host && network_netns_create(netns, &job->err) < 0)
         return; /* it is gone after a reboot */
     if (container_start(job->runtime, id, job->state.run + 1, &job->err) == 0)
-        container_prepare_halt(job->runtime, id, job->record.stop_grace_ms);
+        host_shutdown_prepare_halt(job->runtime, id, job->record.stop_grace_ms);
 }
 
 void standalone_work_look(struct standalone_job *job)

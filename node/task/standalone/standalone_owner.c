@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The owner (agent_task_source.h) of this machine's own containers (standalone.h). Their agents
+/* The owner (agent_owner.h) of this machine's own containers (standalone.h). Their agents
  * work from a local record instead of the cluster's state. */
 #include "base/base.h"
 #include "base/log.h"
@@ -119,7 +119,7 @@ static void save_record(struct agent *a)
     if (standalone_is_wanted(it) && it->view->ready && it->view->run >= it->view->spec.solo.run)
         standalone_request(it, 0, it->view->spec.solo.grace_ms);
     const bool is_saved =
-        it->record.wanted == standalone_is_wanted(it) || agent_should_end(it->view);
+        it->record.wanted == standalone_is_wanted(it) || agent_view_should_end(it->view);
     if (is_saved || clock_boot_ms() >= it->save_ms)
         it->save_ms = 0;
     if (!is_saved && it->save_ms == 0)
@@ -152,7 +152,7 @@ static void on_item_stepped(struct agent *a)
     for (size_t i = 0; i < ARRAY_SIZE(dues_ms); i++)
         if (dues_ms[i] != 0)
             controller_wake_in(it->all->controller, MAX(1, dues_ms[i] - clock_boot_ms()));
-    if (agent_is_running(it->view))
+    if (agent_view_is_running(it->view))
         return;
     if (!it->view->busy || standalone_is_wanted(it)) /* a restart may have followed the stop */
         standalone_answer(it, WAITS_STOP, NULL);

@@ -6,12 +6,12 @@
 #include "base/reason.h"
 #include "base/time/clock.h"
 #include "node/common/controller.h"
-#include "node/common/copy_deploy_files_to_volume.h"
 #include "node/common/daemon.h"
+#include "node/common/volume_files.h"
 #include "node/task/agent/agent_view.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
-#include "node/task/storage/stop_tasks_using_volume.h"
+#include "node/task/storage/volume_hold.h"
 
 #include <sys/param.h>
 #include <utlist.h>

@@ -5,7 +5,7 @@
  * A "conflict" is a file that both a program and the deploy have changed. The program's version is
  * kept as NAME.kept-N, which would miss its later writes. So volume_files_update() refuses such a
  * merge, and its caller passes the error here. This module then stops the tasks that can write to
- * the volume (stop_tasks_using_volume.h), merges, and lets them start again. New tasks that mount
+ * the volume (volume_hold.h), merges, and lets them start again. New tasks that mount
  * the volume wait in conflict_gate meanwhile, and so their deploy does.
  *
  * After a failure the tasks start again too, and are left alone for a time that doubles with each

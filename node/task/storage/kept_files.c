@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "node/common/daemon.h"
 #include "node/task/agent/agent_view.h"
-#include "node/task/storage/storage_watcher.h"
+#include "node/task/storage/storage_watch.h"
 #include "runtime/volume/old_data.h"
 #include "store/level.h"
 #include "store/task/task_layer.h"
@@ -109,7 +109,7 @@ static bool send_events(struct watched *item)
         w->unsent = (struct change_task_layers){0};
     }
     if (w->sent.kept_n > 0)
-        watched_propose(item, CHANGE_TASK_LAYERS, &w->sent);
+        storage_watch_propose(item, CHANGE_TASK_LAYERS, &w->sent);
     return true;
 }
 
@@ -123,7 +123,7 @@ static void on_counted(struct watched *item)
     struct kept_watch *w = item->data;
     w->sum = w->counted;
     if (w->sum.set_aside > 0) /* no command deletes those */
-        watched_tick(item, RECOUNT_MS);
+        storage_watch_tick(item, RECOUNT_MS);
 }
 
 static void release_kept(void *data)
@@ -145,14 +145,14 @@ static const struct watch_kind kept_kind = {
 void kept_files_count(struct daemon *d)
 {
     if (!d->stopping)
-        watched_check_now(watched_add(d, &kept_kind, KEPT_KEY));
+        storage_watch_check_now(storage_watch_add(d, &kept_kind, KEPT_KEY));
 }
 
 void kept_files_finish(struct daemon *d, const struct kept_files *kept)
 {
     if (kept->events_n == 0 || d->stopping)
         return;
-    struct kept_watch *w = watched_add(d, &kept_kind, KEPT_KEY)->data;
+    struct kept_watch *w = storage_watch_add(d, &kept_kind, KEPT_KEY)->data;
     const bool can_tell = !d->removed && store_level(d->store) >= TASK_LAYER_LEVEL;
     w->unsent.node_id = d->id;
     for (size_t i = 0; i < kept->events_n; i++) {
@@ -166,6 +166,6 @@ void kept_files_finish(struct daemon *d, const struct kept_files *kept)
 
 struct layer_data_sum kept_files_sum(const struct daemon *d)
 {
-    const struct watched *item = watched_find(d, KEPT_KEY);
+    const struct watched *item = storage_watch_find(d, KEPT_KEY);
     return item ? ((const struct kept_watch *)item->data)->sum : (struct layer_data_sum){0};
 }

@@ -10,7 +10,7 @@
  *
  * Blocking; any thread.
  *
- * A "slot" is the place of one replica in a service. The slot gate (slot_data_gate.h) delays a task
+ * A "slot" is the place of one replica in a service. The slot gate (slot_gate.h) delays a task
  * until the slot's volumes are on this node, and "claims" them by recording that in the cluster's
  * state.
  */

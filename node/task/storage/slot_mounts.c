@@ -9,8 +9,8 @@
 #include "runtime/bundle/container_record.h"
 #include "runtime/container/container.h"
 #include "runtime/image/image.h"
-#include "runtime/volume/container_dir_to_volume.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volume_adopt.h"
 #include "store/storage/host_path.h"
 
 enum {

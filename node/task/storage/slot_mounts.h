@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * slot_mounts - the slot volumes of one container on this node's disk
- * (store/storage/replica_volume_location.h).
+ * (store/storage/slot_data.h).
  *
  * Each VOLUME of an image gets a volume, unless its path or a parent directory is already a mount,
  * which then holds the data. Jobs and standalone containers have no slot, so their volumes are
@@ -23,7 +23,7 @@
 #define WHERRY_NODE_TASK_STORAGE_SLOT_MOUNTS_H
 
 #include "store/model.h"
-#include "store/storage/replica_volume_location.h"
+#include "store/storage/slot_data.h"
 
 struct container_spec;
 struct err;

@@ -9,7 +9,7 @@
 #include "node/common/daemon.h"
 #include "node/image/local/blobs.h"
 #include "node/image/local/daemon_state_for_images.h"
-#include "node/task/storage/copy_slot_volumes.h"
+#include "node/task/storage/slot_copier.h"
 #include "runtime/volume/volume.h"
 #include "store/level.h"
 

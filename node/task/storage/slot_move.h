@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * slot_move - runs the copy of a slot's volumes (copy_slot_volumes.h) for the task that is to get
+ * slot_move - runs the copy of a slot's volumes (slot_copier.h) for the task that is to get
  * them.
  *
  *     COPYING ──► CAUGHT_UP ──slot_move_finish()──► COPYING ──► DONE

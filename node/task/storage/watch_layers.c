@@ -7,7 +7,7 @@
 #include "node/common/waiters.h"
 #include "node/task/daemon_state_for_tasks.h"
 #include "node/task/reconcile.h"
-#include "node/task/storage/storage_watcher.h"
+#include "node/task/storage/storage_watch.h"
 #include "runtime/volume/layer_data.h"
 #include "store/level.h"
 #include "store/task/task_layer.h"
@@ -47,7 +47,7 @@ const struct gate layer_gate = {.state_bytes = sizeof(struct layer_gate)};
 
 bool watch_layers_includes(const struct agent_view *a)
 {
-    return a->run > 0 && a->state != TASK_COMPLETE && !agent_should_end(a) &&
+    return a->run > 0 && a->state != TASK_COMPLETE && !agent_view_should_end(a) &&
            task_layer_matters(&a->spec);
 }
 
@@ -61,8 +61,8 @@ static void release_looks(void *data)
 
 static bool is_rebalanced(const struct agent_view *a)
 {
-    const struct agent_view *host = agent_partner(a) ?: a;
-    return host->task.move_to != 0 && host->task.move_is_optional && !agent_should_end(a);
+    const struct agent_view *host = agent_view_partner(a) ?: a;
+    return host->task.move_to != 0 && host->task.move_is_optional && !agent_view_should_end(a);
 }
 
 static void consider_layer(struct watched *item, const struct agent_view *a, int64_t now)
@@ -74,7 +74,7 @@ static void consider_layer(struct watched *item, const struct agent_view *a, int
     struct layer_gate *gate = gate_state(a, &layer_gate);
     if (gate->due_ms == 0)
         gate->due_ms = now + LAYERS_TICK_MS;
-    watched_tick(item, moves ? LAYERS_MOVING_MS : LAYERS_TICK_MS);
+    storage_watch_tick(item, moves ? LAYERS_MOVING_MS : LAYERS_TICK_MS);
     if (!moves && !w->wants_all && now < gate->due_ms)
         return;
     struct layer_look *look = &LIST_ADD(w->looks);
@@ -120,7 +120,7 @@ static void report_layers(struct watched *item)
     const int64_t now = clock_boot_ms();
     for (const struct layer_look *look = w->looks; look < w->looks + w->looks_n; look++) {
         const struct agent_view *a = reconcile_find(d->task->reconcile, look->layer.task_id);
-        if (!a || agent_should_end(a))
+        if (!a || agent_view_should_end(a))
             continue;
         struct layer_gate *gate = gate_state(a, &layer_gate);
         const bool is_news =
@@ -134,7 +134,7 @@ static void report_layers(struct watched *item)
     }
     release_looks(w);
     if (change.layers_n > 0)
-        watched_propose(item, CHANGE_TASK_LAYERS, &change);
+        storage_watch_propose(item, CHANGE_TASK_LAYERS, &change);
     if (w->on_refreshed)
         waiters_wake(d->waiters);
 }
@@ -152,7 +152,7 @@ static const struct watch_kind layers_kind = {
 void watch_layers_wake(struct daemon *d)
 {
     if (reconcile_agents(d->task->reconcile) && store_level(d->store) >= TASK_LAYER_LEVEL)
-        watched_touch(watched_add(d, &layers_kind, LAYERS_KEY));
+        storage_watch_touch(storage_watch_add(d, &layers_kind, LAYERS_KEY));
 }
 
 static bool poll_layers(void *arg, bool last)
@@ -167,7 +167,7 @@ static bool poll_layers(void *arg, bool last)
 
 void watch_layers_refresh(struct daemon *d, void (*done)(struct daemon *d))
 {
-    struct watched *item = watched_find(d, LAYERS_KEY);
+    struct watched *item = storage_watch_find(d, LAYERS_KEY);
     if (!item) {
         done(d);
         return;
@@ -175,6 +175,6 @@ void watch_layers_refresh(struct daemon *d, void (*done)(struct daemon *d))
     struct watch_layers *w = item->data;
     w->wants_all = true;
     w->on_refreshed = done;
-    watched_check_now(item);
+    storage_watch_check_now(item);
     waiters_add(d->waiters, LAYERS_REFRESH_MS, poll_layers, item);
 }

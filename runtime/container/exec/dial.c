@@ -42,7 +42,7 @@ static int find_process(struct runtime *rt, const char *id, pid_t *ret_pid, stru
 int container_dial(struct runtime *rt, const char *id, uint16_t port, int *ret_fd, struct err *err)
 {
     pid_t pid = 0, after = 0;
-    int home, rv = container_use(rt, id, err);
+    int home, rv = idle_sleep_use(rt, id, err);
     if (rv == 0)
         rv = find_process(rt, id, &pid, err);
     if (rv < 0)

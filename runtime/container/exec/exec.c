@@ -259,7 +259,7 @@ int exec_start(struct runtime *rt, const char *id, const char *name, const struc
     check(exec_name_ok(name));
     if ((rv = apparmor_prepare_exec(rt, id, err)) < 0)
         return rv;
-    container_wake(rt, id);
+    idle_sleep_wake(rt, id);
     if (sweep(rt, id) >= EXECS_MAX)
         return err_set(err, ERR_BUSY, "too many commands (limit %d) are running in container %s",
                        EXECS_MAX, id);

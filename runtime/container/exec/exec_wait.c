@@ -76,7 +76,7 @@ static int exec_and_wait(struct runtime *rt, const char *id, const char *const *
     if ((rv = apparmor_prepare_exec(rt, id, err)) < 0)
         return rv;
     if (state.asleep)
-        container_wake(rt, id);
+        idle_sleep_wake(rt, id);
     /* Several may run at once. */
     static unsigned counter;
     unsigned serial = __atomic_add_fetch(&counter, 1, __ATOMIC_RELAXED);

@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
-#include "runtime/common/vm_agent_protocol.h"
+#include "runtime/common/vm_frame.h"
 #include "runtime/container/container.h"
 #include "runtime/container/lifecycle/state.h"
 #include "runtime/container/oci/pod_guest.h"

@@ -121,7 +121,7 @@ int container_pause(struct runtime *rt, const char *id, struct err *err)
     int rv = check_runs(rt, id, err);
     if (rv < 0)
         return rv;
-    rv = sleep_freeze_for_pause(rt, id, err);
+    rv = idle_sleep_freeze_for_pause(rt, id, err);
     return rv < 0 ? err_wrap(err, "pause container %s", id) : 0;
 }
 
@@ -133,7 +133,7 @@ int container_resume(struct runtime *rt, const char *id, struct err *err)
         return rv;
     if (live_checkpoint_holds(rt, id))
         return err_set(err, ERR_CONFLICT, "container %s is moving to another node", id);
-    container_wake(rt, id);
+    idle_sleep_wake(rt, id);
     cleanup_free char *group = container_group(rt, id);
     cleanup_free char *dir = freezer_dir(rt, group, &v2);
     if (dir && (rv = set(dir, v2, false, err)) < 0)

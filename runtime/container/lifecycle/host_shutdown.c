@@ -11,7 +11,7 @@
 
 #include <signal.h>
 
-bool machine_is_shutting_down(void)
+bool host_shutdown_is_under_way(void)
 {
     cleanup_buf struct buf out = BUF_INIT;
     int status;
@@ -26,7 +26,7 @@ static char *shutdown_note_path(const struct runtime *rt, const char *id)
     return str_printf("%s/shut-down", dir);
 }
 
-int container_note_shutdown(struct runtime *rt, const char *id, struct err *err)
+int host_shutdown_note(struct runtime *rt, const char *id, struct err *err)
 {
     struct container_state state;
     const int rv = container_state(rt, id, &state, err);
@@ -37,7 +37,7 @@ int container_note_shutdown(struct runtime *rt, const char *id, struct err *err)
     return file_write(path, text, strlen(text), 0600, err);
 }
 
-bool container_was_shut_down(const struct runtime *rt, const char *id, int64_t run)
+bool host_shutdown_has_stopped(const struct runtime *rt, const char *id, int64_t run)
 {
     cleanup_free char *path = shutdown_note_path(rt, id);
     cleanup_buf struct buf text = BUF_INIT;
@@ -53,7 +53,7 @@ static void tell_shim(const struct runtime *rt, const char *id, const char *name
     file_write_fast(path, text, strlen(text), 0600, NULL);
 }
 
-void container_prepare_halt(struct runtime *rt, const char *id, int64_t grace_ms)
+void host_shutdown_prepare_halt(struct runtime *rt, const char *id, int64_t grace_ms)
 {
     int number;
     if (container_stop_signal(rt, id, &number, &(struct err){0}) == 0 && number != SIGTERM)

@@ -18,18 +18,18 @@ enum {
 
 /* Return true if systemd is powering the machine off or rebooting it. This takes at most
  * MACHINE_QUERY_MS. */
-bool machine_is_shutting_down(void);
+bool host_shutdown_is_under_way(void);
 
 /* Record on disk that the shutdown is about to end the current run of container @id, so that its
  * exit is not mistaken for the program having finished its work. */
-int container_note_shutdown(struct runtime *rt, const char *id, struct err *err);
+int host_shutdown_note(struct runtime *rt, const char *id, struct err *err);
 
-/* Return true if container_note_shutdown() was called for run number @run of container @id. */
-bool container_was_shut_down(const struct runtime *rt, const char *id, int64_t run);
+/* Return true if host_shutdown_note() was called for run number @run of container @id. */
+bool host_shutdown_has_stopped(const struct runtime *rt, const char *id, int64_t run);
 
 /* Pass the stop signal of container @id and the grace period @grace_ms to its supervisor process
  * (the shim). The shim uses them if the machine shuts down while no daemon is running. If this call
  * fails, the shim keeps its defaults. */
-void container_prepare_halt(struct runtime *rt, const char *id, int64_t grace_ms);
+void host_shutdown_prepare_halt(struct runtime *rt, const char *id, int64_t grace_ms);
 
 #endif

@@ -10,7 +10,7 @@
 #include "runtime/container/exec/exec.h"
 #include "runtime/container/lifecycle/freeze.h"
 #include "runtime/container/lifecycle/thaw_order.h"
-#include "runtime/net/hold_packets_while_stopped.h"
+#include "runtime/net/packet_hold.h"
 #include "runtime/shim/protocol.h"
 
 #include <errno.h>
@@ -20,13 +20,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#define FILE_USED   "used"   /* in the state folder: the boot time of the last container_use() */
+#define FILE_USED   "used"   /* in the state folder: the boot time of the last idle_sleep_use() */
 #define FILE_WANTED "wanted" /* likewise; empty */
 #define FILE_NOTE   "asleep" /* in the durable folder: "RUN PROTOCOL PORT PROTOCOL PORT…\n" */
 
 enum {
     TEXT_MAX = 4096,
-    USE_MIN_MS = 1000, /* from container_use() until the command is there to be seen */
+    USE_MIN_MS = 1000, /* from idle_sleep_use() until the command is there to be seen */
     WAIT_SPARE_MS = 30000,
     WAIT_STEP_US = 10000,
     SETTLE_US = 100000,
@@ -82,13 +82,13 @@ static int check_unused(struct runtime *rt, const char *id, int64_t idle_ms, str
 
 /* --- frozen ----------------------------------------------------------------------------------- */
 
-bool sleep_is_noted(const struct runtime *rt, const char *id)
+bool idle_sleep_is_noted(const struct runtime *rt, const char *id)
 {
     cleanup_free char *path = state_file(rt, id, SHIM_FILE_ASLEEP);
     return file_exists(path);
 }
 
-int container_freeze_idle(struct runtime *rt, const char *id, int64_t idle_ms, struct err *err)
+int idle_sleep_freeze(struct runtime *rt, const char *id, int64_t idle_ms, struct err *err)
 {
     cleanup_unlock const int locked = lock(rt, id);
     cleanup_free char *group = container_group(rt, id);
@@ -108,28 +108,28 @@ static void thaw(struct runtime *rt, const char *id)
     if (!file_exists(path))
         return;
     cleanup_free char *group = container_group(rt, id);
-    thaw_workers_first(rt, group);
+    thaw_order_workers_first(rt, group);
     unlink(path);
     announce(rt, id);
 }
 
-void container_wake(struct runtime *rt, const char *id)
+void idle_sleep_wake(struct runtime *rt, const char *id)
 {
     cleanup_unlock const int locked = lock(rt, id);
     thaw(rt, id);
 }
 
-void sleep_wake_for_signal(struct runtime *rt, const char *id)
+void idle_sleep_wake_for_signal(struct runtime *rt, const char *id)
 {
     cleanup_free char *path = str_printf("%s/%s", rt->exits_dir, id);
     struct stat st;
-    container_wake(rt, id);
+    idle_sleep_wake(rt, id);
     /* After an exit the file is not empty. */
     if (stat(path, &st) == 0 && st.st_size == 0 && time(NULL) - st.st_mtime <= 1)
         usleep(SETTLE_US);
 }
 
-int sleep_freeze_for_pause(struct runtime *rt, const char *id, struct err *err)
+int idle_sleep_freeze_for_pause(struct runtime *rt, const char *id, struct err *err)
 {
     cleanup_unlock const int locked = lock(rt, id);
     cleanup_free char *group = container_group(rt, id);
@@ -141,8 +141,8 @@ int sleep_freeze_for_pause(struct runtime *rt, const char *id, struct err *err)
 
 /* --- stopped ---------------------------------------------------------------------------------- */
 
-int container_note_stop(struct runtime *rt, const char *id, int64_t run,
-                        const struct held_ports *ports, int64_t idle_ms, struct err *err)
+int idle_sleep_note_stop(struct runtime *rt, const char *id, int64_t run,
+                         const struct held_ports *ports, int64_t idle_ms, struct err *err)
 {
     cleanup_unlock const int locked = lock(rt, id);
     cleanup_free char *path = container_file_path(rt, id, FILE_NOTE);
@@ -155,8 +155,8 @@ int container_note_stop(struct runtime *rt, const char *id, int64_t run,
     return rv < 0 ? rv : file_write(path, text.data, text.len, 0600, err);
 }
 
-bool container_has_stop_note(const struct runtime *rt, const char *id, int64_t run,
-                             struct held_ports *ret_ports)
+bool idle_sleep_has_stop_note(const struct runtime *rt, const char *id, int64_t run,
+                              struct held_ports *ret_ports)
 {
     cleanup_free char *path = container_file_path(rt, id, FILE_NOTE);
     cleanup_buf struct buf text = BUF_INIT;
@@ -174,13 +174,13 @@ bool container_has_stop_note(const struct runtime *rt, const char *id, int64_t r
     return true;
 }
 
-bool container_is_wanted(const struct runtime *rt, const char *id)
+bool idle_sleep_is_wanted(const struct runtime *rt, const char *id)
 {
     cleanup_free char *path = state_file(rt, id, FILE_WANTED);
     return file_exists(path);
 }
 
-void container_drop_stop_note(const struct runtime *rt, const char *id)
+void idle_sleep_drop_stop_note(const struct runtime *rt, const char *id)
 {
     cleanup_unlock const int locked = lock(rt, id);
     cleanup_free char *note = container_file_path(rt, id, FILE_NOTE);
@@ -206,7 +206,7 @@ static void note_use(struct runtime *rt, const char *id, const char *note)
         announce(rt, id);
 }
 
-int container_use(struct runtime *rt, const char *id, struct err *err)
+int idle_sleep_use(struct runtime *rt, const char *id, struct err *err)
 {
     if (!container_record_id_ok(id))
         return err_set(err, ERR_INVALID, "invalid container ID '%s'", str_or_empty(id));

@@ -31,45 +31,45 @@ enum {
 };
 
 /* Freeze container @id as a sleeper. Returns ERR_BUSY if the container is paused, if an exec
- * command is running in it, or if container_use() was called within the last @idle_ms. */
-int container_freeze_idle(struct runtime *rt, const char *id, int64_t idle_ms, struct err *err);
+ * command is running in it, or if idle_sleep_use() was called within the last @idle_ms. */
+int idle_sleep_freeze(struct runtime *rt, const char *id, int64_t idle_ms, struct err *err);
 
 /* Thaw container @id if it is a frozen sleeper. */
-void container_wake(struct runtime *rt, const char *id);
+void idle_sleep_wake(struct runtime *rt, const char *id);
 
 /* Record that container @id is about to be used, which keeps it awake as network traffic does. A
  * frozen sleeper is thawed. For a stopped sleeper, this requests a start and waits until the stop
  * note is gone. Returns ERR_TIMEOUT if that takes too long. */
-int container_use(struct runtime *rt, const char *id, struct err *err);
+int idle_sleep_use(struct runtime *rt, const char *id, struct err *err);
 
 /* Write the stop note for run number @run, which is about to be stopped as a sleeper. The note
- * stores the @ports that the container listened on. Fails like container_freeze_idle(). */
-int container_note_stop(struct runtime *rt, const char *id, int64_t run,
-                        const struct held_ports *ports, int64_t idle_ms, struct err *err);
+ * stores the @ports that the container listened on. Fails like idle_sleep_freeze(). */
+int idle_sleep_note_stop(struct runtime *rt, const char *id, int64_t run,
+                         const struct held_ports *ports, int64_t idle_ms, struct err *err);
 
 /* Return true if container @id has a stop note for @run. If so, copy the note's ports to
  * @ret_ports, which may be NULL. */
-bool container_has_stop_note(const struct runtime *rt, const char *id, int64_t run,
-                             struct held_ports *ret_ports);
+bool idle_sleep_has_stop_note(const struct runtime *rt, const char *id, int64_t run,
+                              struct held_ports *ret_ports);
 
-/* Return true if container_use() has requested a start of the stopped sleeper @id. */
-bool container_is_wanted(const struct runtime *rt, const char *id);
+/* Return true if idle_sleep_use() has requested a start of the stopped sleeper @id. */
+bool idle_sleep_is_wanted(const struct runtime *rt, const char *id);
 
 /* Remove the stop note of container @id. Call this when the container has woken, or is no longer a
  * sleeper. */
-void container_drop_stop_note(const struct runtime *rt, const char *id);
+void idle_sleep_drop_stop_note(const struct runtime *rt, const char *id);
 
 /* --- for the other files of runtime/ ---------------------------------------------------------- */
 
 /* Return true if container @id has the file SHIM_FILE_ASLEEP, which marks a frozen sleeper. */
-bool sleep_is_noted(const struct runtime *rt, const char *id);
+bool idle_sleep_is_noted(const struct runtime *rt, const char *id);
 
 /* Prepare container @id for a signal: thaw it if it is a frozen sleeper, and wait briefly if it has
  * just woken. While threads are thawing, any of them may receive the signal, and some programs,
  * such as Python, then never handle it. */
-void sleep_wake_for_signal(struct runtime *rt, const char *id);
+void idle_sleep_wake_for_signal(struct runtime *rt, const char *id);
 
 /* Freeze container @id to pause it. A frozen sleeper becomes an ordinary paused container. */
-int sleep_freeze_for_pause(struct runtime *rt, const char *id, struct err *err);
+int idle_sleep_freeze_for_pause(struct runtime *rt, const char *id, struct err *err);
 
 #endif

@@ -7,7 +7,7 @@
 #include "runtime/container/container.h"
 #include "runtime/container/lifecycle/checkpoint.h"
 #include "runtime/container/lifecycle/freeze.h"
-#include "runtime/container/mounts/scratch_directory.h"
+#include "runtime/container/mounts/scratch.h"
 
 #include <dirent.h>
 #include <errno.h>

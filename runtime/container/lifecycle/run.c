@@ -25,32 +25,32 @@
 #include "runtime/bundle/rootfs.h"
 #include "runtime/bundle/seccomp.h"
 #include "runtime/bundle/seccomp_bpf.h"
-#include "runtime/bundle/shebang_check.h"
+#include "runtime/bundle/shebang.h"
 #include "runtime/cdi/cdi_edits.h"
-#include "runtime/common/cgroup_move_warmup.h"
+#include "runtime/common/cgroup_warmup.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/quota.h"
-#include "runtime/common/systemd_cgroup.h"
-#include "runtime/common/vm_agent_protocol.h"
+#include "runtime/common/systemd.h"
+#include "runtime/common/vm_frame.h"
 #include "runtime/container/container.h"
 #include "runtime/container/container_devices.h"
+#include "runtime/container/container_variables.h"
 #include "runtime/container/exec/exec.h"
-#include "runtime/container/expand_variables.h"
 #include "runtime/container/inspect/pod_log.h"
-#include "runtime/container/joined_namespaces.h"
+#include "runtime/container/joined.h"
 #include "runtime/container/lifecycle/checkpoint.h"
 #include "runtime/container/lifecycle/freeze.h"
 #include "runtime/container/lifecycle/idle_sleep.h"
-#include "runtime/container/lifecycle/init_container_step.h"
+#include "runtime/container/lifecycle/init_step.h"
 #include "runtime/container/lifecycle/live_checkpoint.h"
 #include "runtime/container/lifecycle/shim_answer.h"
-#include "runtime/container/lifecycle/start_oom_risk.h"
+#include "runtime/container/lifecycle/start_memory.h"
 #include "runtime/container/lifecycle/state.h"
 #include "runtime/container/mounts/container_root.h"
-#include "runtime/container/mounts/hung_mount_probe.h"
 #include "runtime/container/mounts/mount_owner.h"
 #include "runtime/container/mounts/mount_points.h"
-#include "runtime/container/mounts/mount_propagation.h"
+#include "runtime/container/mounts/mount_probe.h"
+#include "runtime/container/mounts/shared_mounts.h"
 #include "runtime/container/mounts/snapshot.h"
 #include "runtime/container/mounts/subpath.h"
 #include "runtime/container/mounts/userns.h"
@@ -82,7 +82,7 @@ struct start {
     struct runtime *rt;
     const char *id;
     int64_t run;
-    int64_t step; /* init_container_step.h; then @record, @image and @layer_dir are the step's */
+    int64_t step; /* init_step.h; then @record, @image and @layer_dir are the step's */
     struct container_state before;
     const struct oci_runtime *oci;
     struct container_record record;
@@ -131,7 +131,7 @@ static int check_startable(struct start *s, struct err *err)
         return err_set(err, ERR_BUSY, "container %s is already running", s->id);
     s->before = state;
     bool goes_on = s->run == state.run && state.step != 0 && state.steps_done == state.step;
-    if (s->run <= state.run && !goes_on && !container_has_stop_note(s->rt, s->id, s->run, NULL))
+    if (s->run <= state.run && !goes_on && !idle_sleep_has_stop_note(s->rt, s->id, s->run, NULL))
         return err_set(err, ERR_INVALID,
                        "run %lld of container %s is not newer than its last run, %lld",
                        (long long)s->run, s->id, (long long)state.run);
@@ -298,8 +298,8 @@ static int write_config(struct start *s, const struct rootfs_user *user, struct 
     if (read_env_files(&s->record.spec, &file_env, err) < 0)
         return err->code;
     cleanup_of(container_spec) struct container_spec expanded = {0};
-    if (s->record.spec.expand &&
-        container_expand(&s->record.spec, &s->image, &file_env, s->state_dir, &expanded, err) < 0)
+    if (s->record.spec.expand && container_variables_expand(&s->record.spec, &s->image, &file_env,
+                                                            s->state_dir, &expanded, err) < 0)
         return err->code;
     machine_read(s->rt, &machine);
     int rv = container_devices_find(s->rt, &s->record.spec, &s->image, s->oci, &devices, err);
@@ -333,7 +333,7 @@ static int write_config(struct start *s, const struct rootfs_user *user, struct 
     if (rv == 0)
         rv = bundle_write(&bundle, &json, err);
     if (rv == 0)
-        rv = script_check(&bundle, s->root_fd, err);
+        rv = shebang_check(&bundle, s->root_fd, err);
     if (rv == 0 && cdi_edits_have_hook(devices.cdi, "poststop"))
         rv = oci_note_poststop(s->rt, s->id, err);
     device_set_release(&devices);
@@ -547,7 +547,7 @@ static void forget_exit(const struct start *s)
 {
     cleanup_free char *path = str_printf("%s/" SHIM_FILE_EXIT, s->state_dir);
     cleanup_free char *copy = str_printf("%s/" SHIM_FILE_EXIT, s->data_dir);
-    if (!container_has_stop_note(s->rt, s->id, s->run, NULL))
+    if (!idle_sleep_has_stop_note(s->rt, s->id, s->run, NULL))
         return;
     unlink(path);
     if (unlink(copy) == 0)
@@ -565,7 +565,7 @@ static int start_run(struct start *s, struct err *err)
     int starting = container_begin_start(s->rt, s->id, err);
     int rv = starting < 0 ? starting : file_write_fast(path, text, strlen(text), 0600, err);
     if (rv == 0)
-        rv = step_launch(s->rt, s->id, s->step, &s->before, err);
+        rv = init_step_launch(s->rt, s->id, s->step, &s->before, err);
     if (rv < 0) {
         if (starting >= 0)
             container_end_start(starting);
@@ -622,7 +622,7 @@ static int find_image(struct start *s, struct err *err)
     if (s->step == 0)
         return image_find(s->rt, s->record.image_digest, &s->image, err);
     free(steal(&s->layer_dir));
-    return step_create(s->rt, s->id, s->record.spec.image, &s->image, &s->layer_dir, err);
+    return init_step_create(s->rt, s->id, s->record.spec.image, &s->image, &s->layer_dir, err);
 }
 
 static int start_container(struct runtime *rt, const char *id, int64_t run, int64_t step,
@@ -633,7 +633,7 @@ static int start_container(struct runtime *rt, const char *id, int64_t run, int6
     int rv = step != 0 ? container_check(spec, err) : 0;
     if (rv < 0 || (rv = start_init(&s, rt, id, err)) < 0)
         return rv;
-    cgroup_warm(rt);
+    cgroup_warmup_run(rt);
     s.run = run;
     s.step = step;
     s.checkpoint = checkpoint;
@@ -643,7 +643,7 @@ static int start_container(struct runtime *rt, const char *id, int64_t run, int6
         subpath_find_bases(rt, &s.record.spec);
     }
     if ((rv = check_startable(&s, err)) == 0 &&
-        (rv = step_announce(rt, id, step, &s.before, err)) == 0 &&
+        (rv = init_step_announce(rt, id, step, &s.before, err)) == 0 &&
         (rv = find_image(&s, err)) == 0 &&
         (rv = oci_find(rt, s.record.spec.options.runtime, &s.oci, err)) == 0 &&
         (rv = clear_leftovers(&s, err)) == 0 &&
@@ -656,8 +656,8 @@ static int start_container(struct runtime *rt, const char *id, int64_t run, int6
     return rv;
 }
 
-int container_start_step(struct runtime *rt, const char *id, int64_t run, int64_t step,
-                         const struct container_spec *spec, struct err *err)
+int init_step_start(struct runtime *rt, const char *id, int64_t run, int64_t step,
+                    const struct container_spec *spec, struct err *err)
 {
     return start_container(rt, id, run, step, spec, NULL, err);
 }
@@ -678,7 +678,7 @@ int container_restore(struct runtime *rt, const char *id, int64_t run, struct er
 
 int container_start(struct runtime *rt, const char *id, int64_t run, struct err *err)
 {
-    return container_start_step(rt, id, run, 0, NULL, err);
+    return init_step_start(rt, id, run, 0, NULL, err);
 }
 
 int container_set_deadline(struct runtime *rt, const char *id, int64_t boot_ms, struct err *err)

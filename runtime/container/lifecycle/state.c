@@ -26,7 +26,7 @@
 #include "runtime/container/lifecycle/freeze.h"
 #include "runtime/container/lifecycle/host_shutdown.h"
 #include "runtime/container/lifecycle/idle_sleep.h"
-#include "runtime/container/lifecycle/init_container_step.h"
+#include "runtime/container/lifecycle/init_step.h"
 #include "runtime/container/lifecycle/live_checkpoint.h"
 #include "runtime/container/oci/vm_guest.h"
 #include "runtime/shim/protocol.h"
@@ -236,9 +236,9 @@ static struct container_state read_state(struct runtime *rt, const char *id)
     }
     cleanup_free char *group = container_group(rt, id);
     /* The file is there before a sleeper is frozen, and until it has been thawed. */
-    const bool was_noted = state.status == CONTAINER_RUNNING && sleep_is_noted(rt, id);
+    const bool was_noted = state.status == CONTAINER_RUNNING && idle_sleep_is_noted(rt, id);
     const bool frozen = state.status == CONTAINER_RUNNING && freeze_is_on(rt, group);
-    state.asleep = frozen && (was_noted || sleep_is_noted(rt, id));
+    state.asleep = frozen && (was_noted || idle_sleep_is_noted(rt, id));
     state.paused = frozen && !state.asleep;
     return state;
 }
@@ -261,13 +261,13 @@ int container_state(struct runtime *rt, const char *id, struct container_state *
         return rv;
     struct container_state state = read_state(rt, id);
     state.rebooted |=
-        state.status == CONTAINER_EXITED && container_was_shut_down(rt, id, state.run);
+        state.status == CONTAINER_EXITED && host_shutdown_has_stopped(rt, id, state.run);
     if (state.status == CONTAINER_SHIM_LOST) {
         /* Without its shim a run has no log and no exit status: it must not go on. */
         cleanup_free char *group = container_group(rt, id);
         cgroup_kill(rt, group, 0);
     }
-    step_read(rt, id, &state);
+    init_step_read(rt, id, &state);
     if (state.paused || (state.status != CONTAINER_RUNNING && state.run > 0))
         state.held_for = live_checkpoint_move(rt, id);
     *ret_state = state;
@@ -282,7 +282,7 @@ int container_signal(struct runtime *rt, const char *id, int number, struct err 
         rv = container_stop_signal(rt, id, &number, err);
     if (rv < 0)
         return rv;
-    sleep_wake_for_signal(rt, id);
+    idle_sleep_wake_for_signal(rt, id);
     struct container_state state = read_state(rt, id);
     if (state.status != CONTAINER_RUNNING || state.pid <= 0)
         return err_set(err, ERR_NOTFOUND, "container %s is not running", id);
@@ -298,7 +298,7 @@ int container_signal(struct runtime *rt, const char *id, int number, struct err 
         return err_errno(err, errno, "signal container %s", id);
     }
     cleanup_free char *group = container_group(rt, id);
-    container_wake(rt, id); /* it may have fallen asleep again */
+    idle_sleep_wake(rt, id); /* it may have fallen asleep again */
     if (ends && state.paused)
         freeze_thaw(rt, group);
     return 0;

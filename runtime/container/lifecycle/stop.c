@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Choose and send a container's stop signal, and record when the container is to be killed. */
 #include "base/base.h"
-#include "base/container/signals.h"
+#include "base/container/container_signal.h"
 #include "base/fs/file.h"
 #include "base/time/clock.h"
 #include "runtime/bundle/container_record.h"

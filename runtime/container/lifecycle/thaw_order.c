@@ -137,7 +137,7 @@ static void *run_hold(void *arg)
     return NULL;
 }
 
-void thaw_workers_first(const struct runtime *rt, const char *group)
+void thaw_order_workers_first(const struct runtime *rt, const char *group)
 {
     sem_t thawed;
     struct hold *hold = mem_alloc(1, sizeof(*hold));

@@ -19,6 +19,6 @@ struct runtime;
 /* Thaw the cgroup @group like freeze_thaw(), but delay its masters. They resume when the other
  * processes are idle or have had 250 ms of CPU time, and after 10 s at the latest. Returns without
  * waiting for the masters. Any thread. */
-void thaw_workers_first(const struct runtime *rt, const char *group);
+void thaw_order_workers_first(const struct runtime *rt, const char *group);
 
 #endif

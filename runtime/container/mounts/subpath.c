@@ -9,7 +9,7 @@
 #include "runtime/bundle/container_spec.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
-#include "runtime/shim/open_beneath.h"
+#include "runtime/shim/beneath.h"
 #include "runtime/shim/protocol.h"
 
 /* The directory @depth levels below @dir/@top that @source is inside of, or NULL. */

@@ -6,7 +6,7 @@
 #include "base/os/process.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/oci_json.h"
-#include "runtime/common/systemd_cgroup.h"
+#include "runtime/common/systemd.h"
 #include "runtime/container/lifecycle/checkpoint.h"
 #include "runtime/image/image.h"
 #include "runtime/shim/protocol.h"

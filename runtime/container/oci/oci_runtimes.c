@@ -4,7 +4,7 @@
 #include "base/container/vm_options.h"
 #include "base/fs/file.h"
 #include "runtime/common/internal.h"
-#include "runtime/common/vm_agent_protocol.h"
+#include "runtime/common/vm_frame.h"
 #include "runtime/container/oci/oci.h"
 
 #include <pthread.h>

@@ -7,7 +7,7 @@
 #include "runtime/bundle/container_spec.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/oci_json.h"
-#include "runtime/common/vm_agent_protocol.h"
+#include "runtime/common/vm_frame.h"
 #include "runtime/container/inspect/stats.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/shim/protocol.h"

@@ -8,7 +8,7 @@
 #include "runtime/bundle/container_spec.h"
 #include "runtime/bundle/rootfs.h"
 #include "runtime/common/internal.h"
-#include "runtime/common/vm_agent_protocol.h"
+#include "runtime/common/vm_frame.h"
 #include "runtime/container/inspect/processes.h"
 
 #include <fcntl.h>
@@ -16,11 +16,11 @@
 int vm_guest_check(const struct container_spec *spec, struct err *err)
 {
     const char *key =
-        *str_or_empty(spec->netns) ? vm_refused_option(&spec->options) : "network_mode";
+        *str_or_empty(spec->netns) ? vm_options_refused(&spec->options) : "network_mode";
     for (size_t i = 0; i < spec->mounts_n && !key; i++)
-        if (vm_refuses_propagation(spec->mounts[i].propagation))
+        if (vm_options_refuse_propagation(spec->mounts[i].propagation))
             key = "volumes";
-    return key ? vm_refuse(key, err) : 0;
+    return key ? vm_options_refuse(key, err) : 0;
 }
 
 char *vm_guest_dir(const struct runtime *rt, const char *id)

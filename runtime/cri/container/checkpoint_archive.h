@@ -10,7 +10,7 @@
 #ifndef WHERRY_RUNTIME_CRI_CONTAINER_CHECKPOINT_ARCHIVE_H
 #define WHERRY_RUNTIME_CRI_CONTAINER_CHECKPOINT_ARCHIVE_H
 
-#include "runtime/cri/common/call.h"
+#include "runtime/cri/common/cri_call.h"
 
 struct runtime;
 

@@ -3,16 +3,16 @@
 #include "base/base.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
-#include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/container/oci/oci.h"
-#include "runtime/cri/container/config.h"
+#include "runtime/cri/container/container_config.h"
+#include "runtime/cri/container/cri_record.h"
 #include "runtime/cri/container/image_volumes.h"
 #include "runtime/cri/container/lifecycle.h"
-#include "runtime/cri/container/record.h"
 #include "runtime/cri/container/status.h"
-#include "runtime/cri/image/images.h"
-#include "runtime/cri/pod/gvisor_addresses.h"
+#include "runtime/cri/image/cri_image.h"
 #include "runtime/cri/pod/record_file.h"
+#include "runtime/cri/pod/sandbox_addresses.h"
 #include "runtime/cri/pod/sandbox_files.h"
 #include "runtime/cri/pod/table.h"
 #include "runtime/image/image.h"
@@ -161,7 +161,7 @@ int cri_create_container(struct cri_call *call, const CRI(CreateContainerRequest
     CRI(ContainerConfig) kept = *config;
     kept.n_envs = 0; /* they hold secrets, and only the core needs them */
     container->config = CRI_CLONE(&entry->arena, &kept);
-    container->created_ns = stored_now_ns();
+    container->created_ns = record_file_now_ns();
     entry->resources = container->config->linux_->resources;
     SCOPED_LOCK(&entry->sandbox->busy);
     if (create(call, entry, config, err) < 0)

@@ -8,7 +8,7 @@
 #include "runtime/container/mounts/snapshot.h"
 #include "runtime/container/mounts/subpath.h"
 #include "runtime/cri/common/cri.h"
-#include "runtime/cri/image/images.h"
+#include "runtime/cri/image/cri_image.h"
 #include "runtime/cri/pod/sandbox_files.h"
 #include "runtime/cri/pod/table.h"
 #include "runtime/image/image.h"

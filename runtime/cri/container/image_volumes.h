@@ -10,7 +10,7 @@
 #ifndef WHERRY_RUNTIME_CRI_CONTAINER_IMAGE_VOLUMES_H
 #define WHERRY_RUNTIME_CRI_CONTAINER_IMAGE_VOLUMES_H
 
-#include "runtime/cri/common/message.h"
+#include "runtime/cri/common/cri_message.h"
 
 struct container_entry;
 struct container_spec;

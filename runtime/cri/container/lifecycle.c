@@ -6,9 +6,9 @@
 #include "runtime/container/container.h"
 #include "runtime/container/inspect/pod_log.h"
 #include "runtime/container/lifecycle/update.h"
-#include "runtime/cri/container/config.h"
+#include "runtime/cri/container/container_config.h"
+#include "runtime/cri/container/cri_record.h"
 #include "runtime/cri/container/image_volumes.h"
-#include "runtime/cri/container/record.h"
 #include "runtime/cri/container/status.h"
 #include "runtime/cri/pod/table.h"
 

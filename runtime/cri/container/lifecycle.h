@@ -8,7 +8,7 @@
 #ifndef WHERRY_RUNTIME_CRI_CONTAINER_LIFECYCLE_H
 #define WHERRY_RUNTIME_CRI_CONTAINER_LIFECYCLE_H
 
-#include "runtime/cri/common/call.h"
+#include "runtime/cri/common/cri_call.h"
 
 struct container_entry;
 

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Translate the mounts and devices of a CRI container, and its image's VOLUMEs (config.h). */
+/* Translate the mounts and devices of a CRI container, and its image's VOLUMEs
+ * (container_config.h). */
 #include "base/base.h"
 #include "base/container/device_request.h"
 #include "base/fs/file.h"
 #include "base/fs/path_normalize.h"
 #include "runtime/bundle/container_spec.h"
-#include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/container/oci/oci.h"
-#include "runtime/cri/container/config.h"
+#include "runtime/cri/container/container_config.h"
 #include "runtime/cri/container/image_volumes.h"
 #include "runtime/cri/pod/sandbox_config.h"
 
@@ -18,7 +19,7 @@
 /* Absolute, without dots and without doubled or trailing slashes: the core compares targets. */
 static char *clean_target(struct arena *arena, const char *path)
 {
-    return path_resolve_dots(arena_printf(arena, "/./%s", path));
+    return path_normalize(arena_printf(arena, "/./%s", path));
 }
 
 static int check_mount(const struct spec_draft *d, const CRI(Mount) *m, struct err *err)
@@ -81,7 +82,7 @@ static int add_mount(const struct spec_draft *d, size_t i, struct err *err)
     if (!mount_is_image(m))
         return resolve_source(d->arena, m->host_path, &mount->source, err);
     char *top = image_volumes_mount_point(d->arena, d->sandbox, d->config, i);
-    mount->source = path_resolve_dots(arena_printf(d->arena, "%s/./%s", top, m->image_sub_path));
+    mount->source = path_normalize(arena_printf(d->arena, "%s/./%s", top, m->image_sub_path));
     mount->base = str_equal(mount->source, top) ? NULL : top;
     return 0;
 }

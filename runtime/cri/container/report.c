@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
+#include "runtime/cri/container/container_bundle.h"
 #include "runtime/cri/container/lifecycle.h"
-#include "runtime/cri/container/read_process_user.h"
 #include "runtime/cri/pod/table.h"
 
 enum {

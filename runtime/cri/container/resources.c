@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Translate the resource limits of a CRI container, and merge updates into them (config.h). */
+/* Translate the resource limits of a CRI container, and merge updates into them
+ * (container_config.h). */
 #include "base/base.h"
 #include "runtime/container/lifecycle/update.h"
-#include "runtime/cri/container/config.h"
+#include "runtime/cri/container/container_config.h"
 
 void container_config_resources(struct arena *arena, const CRI(LinuxContainerResources) *r,
                                 struct container_spec *spec)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Translate the user, capabilities and security profiles of a CRI container (config.h). */
+/* Translate the user, capabilities and security profiles of a CRI container (container_config.h).
+ */
 #include "base/base.h"
 #include "base/container/option_syntax.h"
 #include "base/fs/file.h"
@@ -7,9 +8,9 @@
 #include "runtime/bundle/apparmor.h"
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/container_spec.h"
-#include "runtime/container/mounts/hung_mount_probe.h"
+#include "runtime/container/mounts/mount_probe.h"
 #include "runtime/container/oci/oci.h"
-#include "runtime/cri/container/config.h"
+#include "runtime/cri/container/container_config.h"
 #include "runtime/cri/pod/sandbox_config.h"
 
 #include <errno.h>
@@ -204,7 +205,7 @@ static int set_apparmor(const struct spec_draft *d, const struct profile *p, str
     const char *name = *p->name ? p->name : d->apparmor_profile ?: APPARMOR_DEFAULT;
     name += str_starts(name, LOCALHOST) ? strlen(LOCALHOST) : 0;
     /* The default profile is loaded at the start, and also stands in for Docker's. */
-    if (*p->name && !apparmor_is_default(name) && apparmor_lacks_profile(name))
+    if (*p->name && !apparmor_name_is_default(name) && apparmor_lacks_profile(name))
         return err_set(err, ERR_INVALID,
                        "the AppArmor profile %.100s is not loaded on this node; load it with "
                        "apparmor_parser",

@@ -6,8 +6,8 @@
 #include "base/time/clock.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
-#include "runtime/cri/container/read_process_user.h"
-#include "runtime/cri/container/record.h"
+#include "runtime/cri/container/container_bundle.h"
+#include "runtime/cri/container/cri_record.h"
 #include "runtime/cri/pod/table.h"
 #include "runtime/shim/protocol.h"
 

@@ -26,14 +26,14 @@ struct grpc_method {
 
 struct grpc_call {
     const struct grpc_method *method;
-    struct buf request;  /* the length prefix (status.h), followed by the message */
+    struct buf request;  /* the length prefix (grpc_status.h), followed by the message */
     int64_t deadline_ms; /* on the clock of clock_boot_ms(); 0 means no deadline */
     int cancel_fd;       /* an eventfd; becomes readable when the client stops waiting */
 
     struct buf response; /* the length prefix, followed by the message */
     struct err err;      /* if err.code is 0, the call succeeded and @response is set */
 
-    struct grpc_call *next; /* in the queues of workers.c */
+    struct grpc_call *next; /* in the queues of grpc_workers.c */
 };
 
 struct grpc_service {

@@ -2,7 +2,7 @@
 /*
  * pull - how images arrive: from registries, and from archives.
  */
-#include "runtime/cri/image/images.h"
+#include "runtime/cri/image/cri_image.h"
 
 #include "base/base.h"
 #include "base/container/registry_login.h"
@@ -11,7 +11,7 @@
 #include "base/time/clock.h"
 #include "runtime/common/registry.h"
 #include "runtime/container/oci/oci.h"
-#include "runtime/cri/image/credentials.h"
+#include "runtime/cri/image/cri_credentials.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
 

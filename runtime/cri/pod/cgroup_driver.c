@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "runtime/common/internal.h"
-#include "runtime/common/systemd_cgroup.h"
+#include "runtime/common/systemd.h"
 #include "runtime/cri/common/cri.h"
-#include "runtime/cri/pod/pods.h"
+#include "runtime/cri/pod/cri_pods.h"
 
 int cgroup_driver_check_systemd(const struct runtime *rt, struct err *err)
 {

@@ -6,7 +6,7 @@
 
 #include <time.h>
 
-char *stored_text(json_t *record)
+char *record_file_text(json_t *record)
 {
     check(record);
     json_object_set_new(record, "version", json_integer(STORED_VERSION));
@@ -15,10 +15,10 @@ char *stored_text(json_t *record)
     return text;
 }
 
-json_t *stored_parse(const char *text, size_t len, struct err *err)
+json_t *record_file_parse(const char *text, size_t len, struct err *err)
 {
     json_auto_t *record = json_loadb(text, len, JSON_ALLOW_NUL, NULL);
-    int64_t version = stored_get_number(record, "version");
+    int64_t version = record_file_get_number(record, "version");
     if (version == STORED_VERSION)
         return steal(&record);
     if (version > STORED_VERSION)
@@ -31,7 +31,7 @@ json_t *stored_parse(const char *text, size_t len, struct err *err)
     return NULL;
 }
 
-json_t *stored_message(const ProtobufCMessage *message)
+json_t *record_file_message(const ProtobufCMessage *message)
 {
     cleanup_buf struct buf wire = BUF_INIT;
     cri_message_pack(message, &wire);
@@ -39,8 +39,8 @@ json_t *stored_message(const ProtobufCMessage *message)
     return json_string(text);
 }
 
-void *stored_get_message(const json_t *record, const char *key, struct arena *arena,
-                         const ProtobufCMessageDescriptor *descriptor)
+void *record_file_get_message(const json_t *record, const char *key, struct arena *arena,
+                              const ProtobufCMessageDescriptor *descriptor)
 {
     const char *text = json_string_value(json_object_get(record, key));
     cleanup_buf struct buf wire = BUF_INIT;
@@ -50,17 +50,17 @@ void *stored_get_message(const json_t *record, const char *key, struct arena *ar
     return cri_message_unpack(arena, descriptor, wire.data, wire.len, &ignored);
 }
 
-const char *stored_get_text(const json_t *record, const char *key)
+const char *record_file_get_text(const json_t *record, const char *key)
 {
     return str_or_empty(json_string_value(json_object_get(record, key)));
 }
 
-int64_t stored_get_number(const json_t *record, const char *key)
+int64_t record_file_get_number(const json_t *record, const char *key)
 {
     return json_integer_value(json_object_get(record, key));
 }
 
-int64_t stored_now_ns(void)
+int64_t record_file_now_ns(void)
 {
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);

@@ -9,7 +9,7 @@
 #ifndef WHERRY_RUNTIME_CRI_POD_RECORD_FILE_H
 #define WHERRY_RUNTIME_CRI_POD_RECORD_FILE_H
 
-#include "runtime/cri/common/message.h"
+#include "runtime/cri/common/cri_message.h"
 
 #include <jansson.h>
 
@@ -20,26 +20,26 @@ enum {
 
 /* Add the version to @record, and return the record as text, which the caller frees. Takes
  * ownership of the reference to @record. */
-char *stored_text(json_t *record);
+char *record_file_text(json_t *record);
 
-/* Parse the text that stored_text() wrote. Returns NULL with ERR_CORRUPT if the text is damaged, or
- * with ERR_UNSUPPORTED if a later release wrote it in a newer format. */
-json_t *stored_parse(const char *text, size_t len, struct err *err);
+/* Parse the text that record_file_text() wrote. Returns NULL with ERR_CORRUPT if the text is
+ * damaged, or with ERR_UNSUPPORTED if a later release wrote it in a newer format. */
+json_t *record_file_parse(const char *text, size_t len, struct err *err);
 
 /* Return a new JSON string that holds @message in base64. */
-json_t *stored_message(const ProtobufCMessage *message);
+json_t *record_file_message(const ProtobufCMessage *message);
 
 /* Read the message under @key of @record into @arena; NULL if it is missing or malformed. */
-void *stored_get_message(const json_t *record, const char *key, struct arena *arena,
-                         const ProtobufCMessageDescriptor *descriptor);
+void *record_file_get_message(const json_t *record, const char *key, struct arena *arena,
+                              const ProtobufCMessageDescriptor *descriptor);
 
 /* Return the string under @key, or "" if it is missing. The string is borrowed. */
-const char *stored_get_text(const json_t *record, const char *key);
+const char *record_file_get_text(const json_t *record, const char *key);
 /* Return the number under @key, or 0 if it is missing. */
-int64_t stored_get_number(const json_t *record, const char *key);
+int64_t record_file_get_number(const json_t *record, const char *key);
 
 /* Return the wall-clock time in nanoseconds. The kubelet sorts the attempts to run a pod or
  * container by creation time, and milliseconds are too coarse for that. */
-int64_t stored_now_ns(void);
+int64_t record_file_now_ns(void);
 
 #endif

@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "base/log.h"
 #include "runtime/common/cgroup.h"
-#include "runtime/common/systemd_cgroup.h"
+#include "runtime/common/systemd.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/cri/cni/cni.h"
 #include "runtime/cri/cni/cni_config.h"
@@ -191,7 +191,7 @@ void sandbox_guess(struct sandbox_entry *entry)
     CRI_SET(&entry->arena, s->config);
     sandbox_config_complete(&entry->arena, s->config);
     s->handler = entry->runtime = arena_string(&entry->arena, "");
-    s->created_ns = stored_now_ns();
+    s->created_ns = record_file_now_ns();
     choose_cgroup(entry);
     entry->owns_cgroup = true;
     sandbox_guest_assign(entry);
@@ -228,7 +228,7 @@ int cri_run_pod_sandbox(struct cri_call *call, const CRI(RunPodSandboxRequest) *
     s->config = CRI_CLONE(&entry->arena, request->config);
     sandbox_config_complete(&entry->arena, s->config);
     s->handler = arena_string(&entry->arena, request->runtime_handler);
-    s->created_ns = stored_now_ns();
+    s->created_ns = record_file_now_ns();
     if (sandbox_config_check(s->config, err) < 0 || choose_runtime(entry, err) < 0)
         return err->code;
     if (systemd_is_slice(s->config->linux_->cgroup_parent) &&

@@ -22,7 +22,7 @@
 #ifndef WHERRY_RUNTIME_CRI_POD_SANDBOX_H
 #define WHERRY_RUNTIME_CRI_POD_SANDBOX_H
 
-#include "runtime/cri/common/call.h"
+#include "runtime/cri/common/cri_call.h"
 
 struct sandbox_entry;
 

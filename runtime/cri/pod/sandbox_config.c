@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "runtime/bundle/idmap.h"
-#include "runtime/common/systemd_cgroup.h"
+#include "runtime/common/systemd.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>

@@ -5,7 +5,7 @@
 #ifndef WHERRY_RUNTIME_CRI_POD_SANDBOX_CONFIG_H
 #define WHERRY_RUNTIME_CRI_POD_SANDBOX_CONFIG_H
 
-#include "runtime/cri/common/message.h"
+#include "runtime/cri/common/cri_message.h"
 
 #define CRI_MODE(VALUE) CRI_ENUM(NAMESPACE_MODE, VALUE)
 

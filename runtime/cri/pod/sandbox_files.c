@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "runtime/bundle/idmap.h"
 #include "runtime/common/internal.h"
-#include "runtime/container/pid_namespace_holder.h"
+#include "runtime/container/pid_holder.h"
 #include "runtime/cri/pod/sandbox_config.h"
 #include "runtime/cri/pod/sandbox_guest.h"
 #include "runtime/cri/pod/table.h"

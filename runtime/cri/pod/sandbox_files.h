@@ -10,7 +10,7 @@
 #ifndef WHERRY_RUNTIME_CRI_POD_SANDBOX_FILES_H
 #define WHERRY_RUNTIME_CRI_POD_SANDBOX_FILES_H
 
-#include "runtime/cri/common/message.h"
+#include "runtime/cri/common/cri_message.h"
 
 #include <stdbool.h>
 
@@ -46,7 +46,7 @@ char *sandbox_resolv_conf(const struct sandbox_entry *entry);
 int sandbox_files_create(const struct sandbox_entry *entry, struct err *err);
 
 /* Set the sandbox's sysctls, start process 1 of its PID namespace
- * (runtime/container/pid_namespace_holder.h), and mark the sandbox as ready. Call this once the
+ * (runtime/container/pid_holder.h), and mark the sandbox as ready. Call this once the
  * sandbox has its network interface. */
 int sandbox_files_finish(const struct sandbox_entry *entry, struct err *err);
 

@@ -6,7 +6,7 @@
 #include "runtime/container/container.h"
 #include "runtime/container/inspect/stats.h"
 #include "runtime/container/oci/oci.h"
-#include "runtime/cri/container/config.h"
+#include "runtime/cri/container/container_config.h"
 #include "runtime/cri/pod/cgroup_driver.h"
 #include "runtime/cri/pod/table.h"
 #include "runtime/shim/protocol.h"
@@ -35,8 +35,8 @@ static void size_machine(const struct sandbox_entry *entry, struct arena *arena,
     stats_read_group(entry->pods->rt, entry->sandbox.cgroup, &pod);
     spec->memory_bytes = pod.memory_limit_bytes;
     if (spec->memory_bytes == 0 && sum->memory_limit_in_bytes > 0)
-        spec->memory_bytes = vm_memory_of(sum->memory_limit_in_bytes, 0).program_bytes +
-                             vm_memory_of(0, 0).program_bytes;
+        spec->memory_bytes = vm_options_memory(sum->memory_limit_in_bytes, 0).program_bytes +
+                             vm_options_memory(0, 0).program_bytes;
     spec->pod.cpu_quota_us = pod.cpu_limit_milli * (PERIOD_US / 1000);
     if (spec->pod.cpu_quota_us == 0 && sum->cpu_quota > 0 && sum->cpu_quota < INT32_MAX &&
         sum->cpu_period < INT32_MAX) {

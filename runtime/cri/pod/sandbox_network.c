@@ -2,7 +2,7 @@
 #include "runtime/cri/pod/sandbox_network.h"
 
 #include "base/base.h"
-#include "runtime/cri/pod/pods.h"
+#include "runtime/cri/pod/cri_pods.h"
 
 #define RATE_MIN 1e3
 #define RATE_MAX 1e15

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The CRI calls PodSandboxStatus and ListPodSandbox (sandbox.h). */
 #include "base/base.h"
-#include "runtime/container/pid_namespace_holder.h"
+#include "runtime/container/pid_holder.h"
 #include "runtime/cri/pod/sandbox.h"
 #include "runtime/cri/pod/sandbox_config.h"
 #include "runtime/cri/pod/sandbox_files.h"

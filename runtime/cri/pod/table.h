@@ -13,7 +13,7 @@
 #define WHERRY_RUNTIME_CRI_POD_TABLE_H
 
 #include "runtime/cri/cni/cni_result.h"
-#include "runtime/cri/pod/pods.h"
+#include "runtime/cri/pod/cri_pods.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

@@ -8,7 +8,7 @@
 #include "runtime/bundle/machine.h"
 #include "runtime/container/oci/oci.h"
 #include "runtime/cri/pod/cgroup_driver.h"
-#include "runtime/cri/pod/pods.h"
+#include "runtime/cri/pod/cri_pods.h"
 #include "runtime/runtime.h"
 
 #include <jansson.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * runtime_info - the handlers (common/call.h) of the calls about the runtime as a whole.
+ * runtime_info - the handlers (common/cri_call.h) of the calls about the runtime as a whole.
  */
 #ifndef WHERRY_RUNTIME_CRI_SERVICE_RUNTIME_INFO_H
 #define WHERRY_RUNTIME_CRI_SERVICE_RUNTIME_INFO_H
 
-#include "runtime/cri/common/call.h"
+#include "runtime/cri/common/cri_call.h"
 
 /* Version: report the runtime's name and version. The kubelet shows "wherry://VERSION". */
 int cri_version(struct cri_call *call, const CRI(VersionRequest) *request,

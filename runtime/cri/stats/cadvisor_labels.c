@@ -5,9 +5,9 @@
 #include "base/fs/file.h"
 #include "base/log.h"
 #include "runtime/cri/common/cri.h"
-#include "runtime/cri/grpc/socket.h"
-#include "runtime/cri/pod/pods.h"
-#include "runtime/cri/stream/http_upgrade.h"
+#include "runtime/cri/grpc/grpc_socket.h"
+#include "runtime/cri/pod/cri_pods.h"
+#include "runtime/cri/stream/upgrade.h"
 
 #include <errno.h>
 #include <poll.h>

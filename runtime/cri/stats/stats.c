@@ -4,11 +4,11 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/time/clock.h"
-#include "runtime/common/vm_agent_protocol.h"
+#include "runtime/common/vm_frame.h"
 #include "runtime/container/container.h"
 #include "runtime/container/inspect/stats.h"
-#include "runtime/cri/pod/pods.h"
-#include "runtime/cri/stats/stats_cache.h"
+#include "runtime/cri/pod/cri_pods.h"
+#include "runtime/cri/stats/cri_history.h"
 #include "runtime/net/netns.h"
 
 enum {

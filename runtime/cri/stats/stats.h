@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stats - the CRI's statistics of containers and pods. Handlers as in common/call.h.
+ * stats - the CRI's statistics of containers and pods. Handlers as in common/cri_call.h.
  *
  * The lists have what is running or ready. Counters are read from the cgroups at each call; what
- * takes longer or needs an earlier reading is in stats_cache.h.
+ * takes longer or needs an earlier reading is in cri_history.h.
  */
 #ifndef WHERRY_RUNTIME_CRI_STATS_STATS_H
 #define WHERRY_RUNTIME_CRI_STATS_STATS_H
 
-#include "runtime/cri/common/call.h"
+#include "runtime/cri/common/cri_call.h"
 
 /*
  * ContainerStats and ListContainerStats: report the resource usage of one container, or of those

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/time/clock.h"
-#include "runtime/cri/stream/http_upgrade.h"
+#include "runtime/cri/stream/upgrade.h"
 
 #include <errno.h>
 #include <sys/socket.h>
@@ -33,8 +33,8 @@ void client_init(struct client *c, int fd, int stop_fd, const struct stream_prot
 {
     *c = (struct client){.protocol = protocol,
                          .mux = protocol->websocket
-                                    ? websocket_new(protocol->base64, protocol->version >= 5)
-                                    : spdy_new(),
+                                    ? mux_new_websocket(protocol->base64, protocol->version >= 5)
+                                    : mux_new_spdy(),
                          .fd = fd,
                          .stop_fd = stop_fd,
                          .idle_ms = CLIENT_IDLE_MS,

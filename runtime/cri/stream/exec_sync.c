@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "runtime/container/exec/attach.h"
-#include "runtime/cri/stream/shim_connection.h"
+#include "runtime/cri/stream/command.h"
 #include "runtime/shim/protocol.h"
 
 #include <limits.h>

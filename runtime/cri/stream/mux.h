@@ -81,10 +81,10 @@ struct mux {
 };
 
 /* Return a new mux that speaks SPDY. Free it with mux->ops->free(). */
-struct mux *spdy_new(void);
+struct mux *mux_new_spdy(void);
 
 /* Return a new mux that speaks WebSocket. If @base64 is true, messages are base64 text. If @can_end
  * is true, the client can end a channel (protocol version 5). Free it with mux->ops->free(). */
-struct mux *websocket_new(bool base64, bool can_end);
+struct mux *mux_new_websocket(bool base64, bool can_end);
 
 #endif

@@ -5,8 +5,8 @@
 #include "base/log.h"
 #include "base/time/clock.h"
 #include "runtime/cri/stream/client.h"
-#include "runtime/cri/stream/http_upgrade.h"
-#include "runtime/cri/stream/pending_requests.h"
+#include "runtime/cri/stream/tickets.h"
+#include "runtime/cri/stream/upgrade.h"
 
 #include <errno.h>
 #include <linux/sockios.h>

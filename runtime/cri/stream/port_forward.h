@@ -4,7 +4,7 @@
  *
  * Each TCP connection has a data stream and an error stream. Over SPDY the client opens such a pair
  * whenever it likes, and either direction can end alone. Over WebSocket there is one connection for
- * each port in the request (the "ticket", see pending_requests.h). The i-th port uses channels 2i
+ * each port in the request (the "ticket", see tickets.h). The i-th port uses channels 2i
  * and 2i + 1, and the session ends when the last connection closes.
  *
  * Neither protocol can slow down one stream. So when the pod leaves more than FORWARD_INPUT_BYTES

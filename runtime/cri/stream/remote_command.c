@@ -4,10 +4,10 @@
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "runtime/cri/stream/client.h"
-#include "runtime/cri/stream/http_upgrade.h"
-#include "runtime/cri/stream/pending_requests.h"
-#include "runtime/cri/stream/shim_connection.h"
+#include "runtime/cri/stream/command.h"
 #include "runtime/cri/stream/terminal_size.h"
+#include "runtime/cri/stream/tickets.h"
+#include "runtime/cri/stream/upgrade.h"
 
 enum {
     INPUT_BYTES = 64 << 10, /* the client is not read while more than this waits */

@@ -25,7 +25,7 @@ struct client;
 struct runtime;
 struct ticket;
 
-/* Run the exec or attach request @ticket (pending_requests.h) for @client. Returns when the session
+/* Run the exec or attach request @ticket (tickets.h) for @client. Returns when the session
  * is over.
  */
 void remote_command_serve(struct client *client, const struct ticket *ticket, struct runtime *rt);

@@ -275,7 +275,7 @@ static void spdy_free(struct mux *mux)
     free(spdy);
 }
 
-struct mux *spdy_new(void)
+struct mux *mux_new_spdy(void)
 {
     static const struct mux_ops ops = {.feed = spdy_feed,
                                        .accept = spdy_accept,

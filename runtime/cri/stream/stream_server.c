@@ -7,8 +7,8 @@
 #include "base/os/thread.h"
 #include "base/time/clock.h"
 #include "runtime/cri/stream/client.h"
-#include "runtime/cri/stream/http_upgrade.h"
-#include "runtime/cri/stream/pending_requests.h"
+#include "runtime/cri/stream/tickets.h"
+#include "runtime/cri/stream/upgrade.h"
 
 #include <errno.h>
 #include <netinet/tcp.h>

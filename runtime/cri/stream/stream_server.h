@@ -4,7 +4,7 @@
  *
  * One thread reads the HTTP requests of all new connections, and sleeps while there are none. A
  * connection gets its own thread only if its URL has the token of a pending request (a "ticket",
- * see pending_requests.h). Any thread may call these functions.
+ * see tickets.h). Any thread may call these functions.
  */
 #ifndef WHERRY_RUNTIME_CRI_STREAM_STREAM_SERVER_H
 #define WHERRY_RUNTIME_CRI_STREAM_STREAM_SERVER_H

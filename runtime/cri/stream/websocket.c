@@ -236,7 +236,7 @@ static void websocket_free(struct mux *mux)
     free(ws);
 }
 
-struct mux *websocket_new(bool base64, bool can_end)
+struct mux *mux_new_websocket(bool base64, bool can_end)
 {
     static const struct mux_ops ops = {.feed = websocket_feed,
                                        .accept = say_nothing,

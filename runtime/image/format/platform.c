@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/architecture.h"
-#include "runtime/image/format/can_run_32_bit.h"
+#include "runtime/image/format/compat32.h"
 
 #include <sys/utsname.h>
 
@@ -33,7 +33,7 @@ void image_platform_host(struct image_platform *ret)
     check(uname(&u) == 0);
     str_fill(p.architecture, sizeof(p.architecture), u.machine);
     settle_architecture(&p);
-    p.runs_32_bits = machine_runs_32_bits();
+    p.runs_32_bits = compat32_is_supported();
     *ret = p;
 }
 

@@ -32,7 +32,7 @@
 /* The path of wherry-image inside the build's sandbox. */
 #define BUILD_HELPER_PATH "/etc/wherry-image"
 
-/* "wherry-image select-files JSON" puts the matching files (base/dockerfile/copy_staging.h) from
+/* "wherry-image select-files JSON" puts the matching files (base/dockerfile/staging.h) from
  * BUILD_SELECT_FROM into BUILD_SELECT_TO. JSON has "sources", and may have "exclude", "mode" and
  * "parents". */
 #define BUILD_SELECT_FROM "/source"

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/reason.h"
-#include "runtime/image/image_pushed_catalog.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/index/index_db.h"
 
 static int make_folder(const char *path, struct err *err)

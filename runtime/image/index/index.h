@@ -21,7 +21,7 @@
 #define WHERRY_RUNTIME_IMAGE_INDEX_INDEX_H
 
 #include "runtime/image/image_flight.h"
-#include "runtime/image/pull_backoff.h"
+#include "runtime/image/image_pauses.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -92,7 +92,7 @@ struct index_content {
     struct image_flight flight;
     struct image_pauses pauses;
     pthread_mutex_t catalog_lock;
-    struct image_catalog_entry *catalog; /* image_pushed_catalog.h */
+    struct image_catalog_entry *catalog; /* image_catalog.h */
     size_t catalog_n;
 };
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* index_pushed - the image index's rows for images that were pushed to the cluster
- * (store_pushed_image.h). */
+ * (image_adopt.h). */
 #include "runtime/image/index/index.h"
 
 #include "base/base.h"

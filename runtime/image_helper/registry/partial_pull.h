@@ -10,7 +10,7 @@
 #define WHERRY_RUNTIME_IMAGE_HELPER_REGISTRY_PARTIAL_PULL_H
 
 #include "base/buf.h"
-#include "base/delta/chunk_matching.h"
+#include "base/delta/chunks.h"
 
 struct partial_pull {
     struct registry *registry;

@@ -13,7 +13,7 @@
 #ifndef WHERRY_RUNTIME_NET_EGRESS_EGRESS_FILTER_H
 #define WHERRY_RUNTIME_NET_EGRESS_EGRESS_FILTER_H
 
-#include "runtime/net/egress/egress_dns_answers.h"
+#include "runtime/net/egress/egress_answers.h"
 
 struct egress_filter;
 struct err;

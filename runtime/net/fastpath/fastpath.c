@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/time/clock.h"
 #include "runtime/net/fastpath/flow.h"
-#include "runtime/net/fastpath/flow_bpf_code_wireguard.h"
 #include "runtime/net/fastpath/flow_conntrack.h"
+#include "runtime/net/fastpath/flow_mesh.h"
 #include "runtime/net/fastpath/flow_programs.h"
 #include "runtime/net/fastpath/tc_hooks.h"
 #include "runtime/net/netdev.h"
@@ -89,7 +89,7 @@ void fastpath_resume(struct fastpath *fast, struct netlink *nl, const struct net
     }
     fast->problem = (struct err){0};
     flow_targets_init(&fast->targets, plan, &hooked);
-    if (!flow_code_mesh_is_supported())
+    if (!flow_mesh_is_supported())
         fast->targets.mesh_index = 0;
 }
 

@@ -23,7 +23,7 @@ struct netplan;
 enum {
     FLOW_TAG = 0x5748, /* tc_index of packets that the fast path hands to a container */
     /* A node sets this byte of the source MAC to 1 as an "offer": it accepts the flow's packets as
-     * IPv6 over WireGuard (flow_bpf_code_wireguard.h). */
+     * IPv6 over WireGuard (flow_mesh.h). */
     FLOW_OFFER_BYTE = 3,
     FLOW_PREFIX_BYTES = 12, /* the length of a node's IPv6 prefix */
 };
@@ -51,7 +51,7 @@ struct flow {
     uint8_t in_mac[NETNAME_MAC];       /* the source MAC that packets must arrive with */
     uint8_t out_macs[2 * NETNAME_MAC]; /* the new destination MAC and source MAC */
 
-    /* Only for flows to a node that is reached over WireGuard; see flow_bpf_code_wireguard.h. */
+    /* Only for flows to a node that is reached over WireGuard; see flow_mesh.h. */
     uint32_t mesh_index;                    /* the WireGuard device */
     uint8_t prefixes[2][FLOW_PREFIX_BYTES]; /* the IPv6 prefixes of this node and of the peer */
     uint8_t accepted;                       /* set by BPF: the peer accepts IPv6 */

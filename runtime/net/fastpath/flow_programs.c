@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "runtime/net/fastpath/flow.h"
-#include "runtime/net/fastpath/flow_bpf_code.h"
-#include "runtime/net/fastpath/flow_bpf_code_wireguard.h"
+#include "runtime/net/fastpath/flow_code.h"
+#include "runtime/net/fastpath/flow_mesh.h"
 
 #include <errno.h>
 #include <sys/mman.h>
@@ -41,7 +41,7 @@ static int load(struct flow_programs *p, struct err *err)
     if (p->reports < 0)
         return p->reports;
     flow_code_forward(&forward, p);
-    flow_code_translate(&translate, p);
+    flow_mesh_translate(&translate, p);
     flow_code_watch(&watch, p);
     int rc = ebpf_program_load(&forward, "wherry_forward", &p->forward, err);
     if (rc == 0)

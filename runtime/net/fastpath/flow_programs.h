@@ -11,7 +11,7 @@
  * expired, or arrived from another device or MAC. The program drops no packet by policy.
  *
  * "translate" runs on the WireGuard device, and converts back to IPv4 the packets that "forward" on
- * another node has sent as IPv6 (flow_bpf_code_wireguard.h).
+ * another node has sent as IPv6 (flow_mesh.h).
  *
  * "watch" runs where packets leave for a container, behind all firewalls. It reports connections
  * that are busy on the normal path to the daemon, through a ring buffer.

@@ -3,8 +3,8 @@
 
 #include "base/cleanup.h"
 #include "runtime/net/firewall/ruleset_match.h"
+#include "runtime/net/firewall/ruleset_mesh.h"
 #include "runtime/net/firewall/ruleset_sets.h"
-#include "runtime/net/firewall/ruleset_wireguard.h"
 #include "runtime/net/netplan.h"
 #include "runtime/net/network.h"
 
@@ -142,7 +142,7 @@ static void build_zones(struct nft_batch *b, const struct netplan *plan)
 static void build_raw(struct nft_batch *b, const struct netplan *plan)
 {
     nft_base_chain(b, "raw", "filter", NF_INET_PRE_ROUTING, PRIORITY_RAW);
-    ruleset_accept_mesh(b, plan, "raw");
+    ruleset_mesh_accept(b, plan, "raw");
     if (plan->link.dev[0]) { /* the chain "input" checks their source */
         struct nftnl_rule *rule = vxlan_rule(b, plan, "raw");
         match_address(rule, match_ip4.destination, NFT_CMP_EQ, plan->state->underlay);
@@ -161,7 +161,7 @@ static void build_mark(struct nft_batch *b, const struct netplan *plan)
 {
     struct nftnl_rule *rule;
     nft_base_chain(b, "mark", "filter", NF_INET_PRE_ROUTING, PRIORITY_BEHIND_DSTNAT);
-    ruleset_accept_mesh(b, plan, "mark");
+    ruleset_mesh_accept(b, plan, "mark");
     /* Each packet, not only the first: without zones, a UDP client may change to another node. */
     for (size_t i = 0; i < families_n(plan); i++) {
         rule = nft_rule(b, "mark");
@@ -686,6 +686,6 @@ void ruleset_build(struct nft_batch *b, const struct netplan *plan)
     nft_base_chain(b, "snat", "nat", NF_INET_POST_ROUTING, PRIORITY_SRCNAT);
     for (size_t i = 0; i < families_n(plan); i++)
         build_sources(b, plan, families[i]);
-    ruleset_build_mesh(b, plan);
+    ruleset_mesh_build(b, plan);
     nft_batch_end(b);
 }

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "runtime/net/firewall/egress_sets.h"
 #include "runtime/net/firewall/nft_dynamic.h"
-#include "runtime/net/firewall/ruleset_egress_sets.h"
 #include "runtime/net/firewall/ruleset_match.h"
 #include "runtime/net/netname.h"
 
@@ -180,7 +180,7 @@ static void build_chain(struct nft_batch *b, const struct egress_service *servic
 {
     const struct egress_rule *rule = &service->rules[layer];
     struct chain c = {.batch = b, .service = service, .layer = layer};
-    ruleset_egress_chain_name(service, layer, c.name);
+    egress_sets_chain_name(service, layer, c.name);
     if (!rule->restricts || !nft_chain(b, c.name))
         return;
     for (size_t f = 0; f < ARRAY_SIZE(egress_families); f++) {
@@ -277,7 +277,7 @@ void ruleset_egress_build(struct nft_batch *b, const void *plan)
         build_chain(b, &state->services[i], EGRESS_ADMIN);
         build_chain(b, &state->services[i], EGRESS_OWN);
     }
-    ruleset_egress_build_sets(b, plan);
+    egress_sets_build(b, plan);
     build_refuse(b);
     nft_fixed_chain(b, "own");
     build_dispatch(b, "own", EGRESS_OWN);

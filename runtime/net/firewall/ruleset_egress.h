@@ -31,7 +31,7 @@
 #define WHERRY_RUNTIME_NET_FIREWALL_RULESET_EGRESS_H
 
 #include "runtime/net/claims.h"
-#include "runtime/net/egress/egress_dns_answers.h"
+#include "runtime/net/egress/egress_answers.h"
 
 struct nft_batch;
 struct nftnl_rule;

@@ -5,10 +5,10 @@
 #include "runtime/net/netdev.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netroute.h"
-#include "runtime/net/wireguard/kernel.h"
-#include "runtime/net/wireguard/link.h"
-#include "runtime/net/wireguard/uapi.h"
-#include "runtime/net/wireguard/userspace.h"
+#include "runtime/net/wireguard/wg_kernel.h"
+#include "runtime/net/wireguard/wg_link.h"
+#include "runtime/net/wireguard/wg_uapi.h"
+#include "runtime/net/wireguard/wg_userspace.h"
 
 #include <errno.h>
 #include <linux/netlink.h>

@@ -211,7 +211,7 @@ int apply_cluster_set(struct apply *apply, const struct change_cluster_set *chan
         apply_event(apply, "cluster", cluster.uuid, "the default Docker access is %s",
                     docker_role_names[change->docker]);
     }
-    if (replication_set_default(apply, &cluster, change->copies, err) < 0)
+    if (apply_replication_set_default(apply, &cluster, change->copies, err) < 0)
         return err->code;
     set_encryption(apply, &cluster, change->encryption);
     set_sleep_reservation(apply, &cluster, change->sleep_reservation);

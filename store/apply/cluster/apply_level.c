@@ -2,11 +2,11 @@
 /* The level of changes that all members know. */
 #include "store/apply/apply.h"
 #include "store/apply/deploy/recording.h"
-#include "store/apply/network/apply_dns_claims.h"
-#include "store/apply/reserved_names.h"
+#include "store/apply/kept_names.h"
+#include "store/apply/network/dns_claims.h"
 #include "store/level.h"
 #include "store/network/dns_claim.h"
-#include "store/resource_owner.h"
+#include "store/owner.h"
 
 #include <inttypes.h>
 

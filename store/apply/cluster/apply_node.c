@@ -3,17 +3,17 @@
 #include "store/apply/apply.h"
 #include "store/apply/network/address.h"
 #include "store/apply/quota/apply_disk_report.h"
-#include "store/apply/storage/apply_host_path.h"
+#include "store/apply/storage/host_paths.h"
 #include "store/level.h"
 
 #include "base/base.h"
 #include "base/container/device_request.h"
 #include "base/digest.h"
 #include "base/reason.h"
-#include "store/apply/cluster/saved_node_labels.h"
+#include "store/apply/cluster/saved_labels.h"
 #include "store/apply/offsite/apply_offsite.h"
 #include "store/apply/refound/surviving_data.h"
-#include "store/apply/storage/apply_storage_had_data.h"
+#include "store/apply/storage/storage_marks.h"
 #include "store/network/outside_use.h"
 #include "store/node/node_labels.h"
 #include "store/replication/replication.h"
@@ -117,8 +117,8 @@ static void take_out(struct apply *apply, const struct node *node, int64_t heir)
     delete_tasks(apply, node);
     release_volumes(apply, node, heir);
     host_paths_on_node_removed(apply, node);
-    offsite_restores_on_node_removed(apply, node);
-    disk_report_on_node_removed(apply, node->id);
+    apply_offsite_restores_on_node_removed(apply, node);
+    apply_disk_report_on_node_removed(apply, node->id);
     note_outside_uses(apply, node->name, NULL, 0);
     apply_delete(apply, TABLE_NODE, node->id);
     apply_event(apply, "node", node->name, "%s",
@@ -429,9 +429,9 @@ static int update_node(struct apply *apply, const struct change_node_update *cha
     if (change->set_self)
         set_self(node, &change->node);
     if (change->set_assigned)
-        node_assign(node, &change->node);
+        node_labels_assign(node, &change->node);
     else if (change->set_self)
-        node_keep_assigned(node, &before);
+        node_labels_keep_assigned(node, &before);
     if (change->set_availability) {
         node->availability = change->node.availability;
         node->paused_by_hold = false;
@@ -444,7 +444,7 @@ static int update_node(struct apply *apply, const struct change_node_update *cha
                                     .remove = change->remove_labels,
                                     .remove_n = change->remove_labels_n};
     const bool edits = edit.add_n + edit.remove_n > 0;
-    int rv = edits ? node_edit_labels(node, &edit, err) : 0;
+    int rv = edits ? node_labels_edit(node, &edit, err) : 0;
     if (rv == 0)
         rv = node_validate(node, err);
     if (rv == 0 && !record_equal(&node_type, node, &before)) {
@@ -497,7 +497,7 @@ int apply_node_status(struct apply *apply, const struct change_node_status *chan
                                               : EVENT_ERROR,
                        "node", node.name, "is %s", node_status_names[node.status]);
         if (node.status != NODE_UP)
-            offsite_restores_on_node_lost(apply, &node);
+            apply_offsite_restores_on_node_lost(apply, &node);
     }
     if (node.unreachable != change->unreachable) {
         node.unreachable = change->unreachable;

@@ -3,9 +3,9 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
-#include "store/apply/reserved_names.h"
+#include "store/apply/kept_names.h"
 
-void store_pushed(struct store *store, const char *prefix, struct pushed **ret_rows, size_t *ret_n)
+void pushed_list(struct store *store, const char *prefix, struct pushed **ret_rows, size_t *ret_n)
 {
     sqlite3_stmt *stmt = sql(&store->sql, SQL_PUSHED_PREFIX);
     sql_text(stmt, 1, prefix);
@@ -53,7 +53,7 @@ static void remove_tags(struct apply *apply, const struct pushed *manifest)
         str_printf("%.*s:", (int)strcspn(manifest->name, "@"), manifest->name);
     struct pushed *tags;
     size_t n;
-    store_pushed(apply->store, prefix, &tags, &n);
+    pushed_list(apply->store, prefix, &tags, &n);
     for (size_t i = 0; i < n; i++) {
         if (!str_equal(tags[i].digest, manifest->digest))
             continue;

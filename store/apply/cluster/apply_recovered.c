@@ -21,7 +21,7 @@ static void cut_off(struct apply *apply, struct node *node)
         node->status_ms = apply->now_ms;
     }
     apply_put(apply, TABLE_NODE, node);
-    offsite_restores_on_node_lost(apply, node);
+    apply_offsite_restores_on_node_lost(apply, node);
     apply_event_as(apply, EVENT_WARNING, "node", node->name,
                    "is excluded until it gets a new Raft log");
 }
@@ -54,6 +54,6 @@ int apply_recovered(struct apply *apply, const struct change_recovered *change, 
         if (nodes[i].id != change->node_id)
             cut_off(apply, &nodes[i]);
     record_free_list(&node_type, nodes, n);
-    replication_distrust_all(apply, false);
+    apply_replication_distrust_all(apply, false);
     return 0;
 }

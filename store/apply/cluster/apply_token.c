@@ -163,7 +163,7 @@ int apply_token_insert(struct apply *apply, const struct token *token, struct er
     if (check_hash(&token->hash, err) < 0 || check_token(token, err) < 0 ||
         check_unused(apply, &token->hash, err) < 0 ||
         make_room(apply, str_or_empty(token->name), err) < 0 ||
-        quota_follow_token(apply, token, err) < 0)
+        apply_quota_follow_token(apply, token, err) < 0)
         return err->code;
     put_new(apply, token);
     return 0;

@@ -121,10 +121,10 @@ int apply_user_set(struct apply *apply, const struct change_user_set *change, st
     if (record_equal(&token_type, &user, &old))
         return 0;
     if (apply_token_check_scope(&user, err) < 0 || check_identity(apply, &user, err) < 0 ||
-        quota_follow_token(apply, &user, err) < 0)
+        apply_quota_follow_token(apply, &user, err) < 0)
         return err->code;
     apply_put(apply, TABLE_TOKEN, &user);
-    git_restart_deploys_of(apply, user.id);
+    apply_git_restart_deploys_of(apply, user.id);
     const char *identity = str_or_empty(user.identity);
     if (*identity) /* a link would get around the second factor */
         keep_newest(apply, user.id, true, 0);

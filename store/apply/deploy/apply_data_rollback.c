@@ -5,30 +5,30 @@
 #include "base/reason.h"
 #include "store/apply/deploy/apply_rollback.h"
 #include "store/apply/offsite/apply_offsite.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
 #include "store/spec/one_off.h"
 #include "store/task/run_once.h"
-#include "store/task/task_outdated.h"
+#include "store/task/task_standing.h"
 
 /* --- the restores ----------------------------------------------------------------------------- */
 
 /* List the restores of the rollback of @row that have not ended. */
-static void list_fellows(struct apply *apply, const struct offsite_restore *row,
-                         struct offsite_restore **ret, size_t *ret_n)
+static void list_fellows(struct apply *apply, const struct data_operation *row,
+                         struct data_operation **ret, size_t *ret_n)
 {
     size_t n, kept = 0;
     store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, ret, &n);
     for (size_t i = 0; i < n; i++) {
-        struct offsite_restore *other = &(*ret)[i];
-        if (other->created_index == row->created_index && offsite_restore_is_active(other))
+        struct data_operation *other = &(*ret)[i];
+        if (other->created_index == row->created_index && data_operation_is_active(other))
             (*ret)[kept++] = *other;
         else
-            record_release(&offsite_restore_type, other);
+            record_release(&data_operation_type, other);
     }
     *ret_n = kept;
 }
 
-static int roll_services_back(struct apply *apply, const struct offsite_restore *row,
+static int roll_services_back(struct apply *apply, const struct data_operation *row,
                               struct err *err)
 {
     cleanup_of(stack) struct stack stack = {0};
@@ -47,12 +47,12 @@ static int roll_services_back(struct apply *apply, const struct offsite_restore 
     return rv;
 }
 
-void apply_data_rollback_advance(struct apply *apply, const struct offsite_restore *row)
+void apply_data_rollback_advance(struct apply *apply, const struct data_operation *row)
 {
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     size_t n, fetched = 0;
     struct err why = {0};
-    if (!offsite_restore_awaits_rollback(row))
+    if (!data_operation_awaits_rollback(row))
         return;
     list_fellows(apply, row, &rows, &n);
     for (size_t i = 0; i < n; i++)
@@ -66,13 +66,13 @@ void apply_data_rollback_advance(struct apply *apply, const struct offsite_resto
         err_wrap(&why, "nothing was rolled back");
     for (size_t i = 0; i < n && (why.code != 0 || fetched == n); i++) {
         if (why.code != 0)
-            offsite_restore_set_error(&rows[i], &why);
+            data_operation_set_error(&rows[i], &why);
         rows[i].rollback.is_applied = why.code == 0;
         rows[i].phase = why.code == 0 ? RESTORE_EXCHANGING : RESTORE_FAILED;
         rows[i].percent = 0;
-        offsite_restore_save(apply, &rows[i]);
+        apply_offsite_restore_save(apply, &rows[i]);
     }
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
 }
 
 /* --- the services ----------------------------------------------------------------------------- */
@@ -84,7 +84,7 @@ static bool must_end(const struct service *service, const struct task *task, boo
         return false;
     if (task_is_terminal(task->state))
         return !runs_once && task->state == TASK_FAILED;
-    return service->withdrawn || task_is_outdated(service, task) ||
+    return service->withdrawn || task_standing_is_outdated(service, task) ||
            (!runs_once && (task->desired == DESIRED_READY || *str_or_empty(task->last_failure)));
 }
 
@@ -106,9 +106,10 @@ void apply_data_rollback_settle(struct apply *apply, struct service *services, s
 {
     for (size_t i = 0; i < n; i++) {
         struct service *service = &services[i];
-        if (service->removed || spec_is_one_off(&service->spec))
+        if (service->removed || one_off_applies(&service->spec))
             continue;
-        end_undone_tasks(apply, service, service_runs_once(service, &service->spec, services, n));
+        end_undone_tasks(apply, service,
+                         run_once_applies_to_service(service, &service->spec, services, n));
         if (!service->withdrawn && rollout_is_settled(service->rollout))
             continue;
         service->is_reverted = service->withdrawn;

@@ -10,7 +10,7 @@
 
 /* Follow up on the restore @row, which has just been written. If its rollback is still to be
  * applied, a failure fails the other restores too, and the end of the last download applies it. */
-void apply_data_rollback_advance(struct apply *apply, const struct offsite_restore *row);
+void apply_data_rollback_advance(struct apply *apply, const struct data_operation *row);
 
 /* Finish the deploy of a rollback with data. @services are all @n of the stack, as they are
  * written. A task of a newer release would migrate the restored data again, so all of those end at

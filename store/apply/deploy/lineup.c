@@ -57,7 +57,7 @@ static void take_services(struct apply *apply, struct deploy_record *record)
     record->services = mem_alloc(n, sizeof(*record->services));
     for (size_t i = 0; i < n; i++) {
         const struct service *s = &services[i];
-        if (s->removed || spec_is_one_off(&s->spec))
+        if (s->removed || one_off_applies(&s->spec))
             continue;
         struct recorded_service *entry = &record->services[record->services_n++];
         *entry = (struct recorded_service){.name = str_copy(s->name),

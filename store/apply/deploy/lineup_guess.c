@@ -167,7 +167,7 @@ struct deploy_history lineup_guess_history(struct apply *apply, const struct sta
     store_list(apply->store, TABLE_SERVICE, BY_STACK_ID, stack->id, &services, &n);
     cleanup_free struct lineage *lineages = mem_alloc(n, sizeof(*lineages));
     for (size_t i = 0; i < n; i++) {
-        if (services[i].removed || spec_is_one_off(&services[i].spec))
+        if (services[i].removed || one_off_applies(&services[i].spec))
             continue;
         lineages[kept] = read_lineage(apply->store, &services[i]);
         lineages[kept++].is_migration = service_is_migration(&services[i], services, n);

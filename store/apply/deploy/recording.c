@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "store/apply/deploy/lineup.h"
 #include "store/level.h"
-#include "store/resource_owner.h"
+#include "store/owner.h"
 
 enum {
     SURELY_DECODES_BYTES = 32 << 10, /* no record of this size can exceed RECORD_MEMORY_MAX */

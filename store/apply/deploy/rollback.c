@@ -360,7 +360,7 @@ static void restore_stack(struct builder *b, const struct deploy_record *target)
         const struct recorded_service *then = deploy_record_find(target, live->name);
         if (then && then->removed) /* what was deployed after its removal is kept as it was */
             restore(b, then);
-        if (then || spec_is_one_off(&live->spec))
+        if (then || one_off_applies(&live->spec))
             continue;
         if (runs_once_now(b, live) && has_begun(b, live))
             withdraw(b, live); /* so that it ends its work, and is known to have run */
@@ -650,7 +650,7 @@ static void undo_waiting(struct builder *b, const struct service *undone)
         for (size_t i = 0; i < b->n; i++) {
             const struct service *live = &b->services[i];
             if (is_awaited[i] || live->stopped || live->withdrawn || live->spec.sidecar ||
-                spec_is_one_off(&live->spec) || service_is_rolled_back(live) ||
+                one_off_applies(&live->spec) || service_is_rolled_back(live) ||
                 has_begun(b, live) || !waits_for_changed(b, live, is_awaited))
                 continue;
             has_grown = is_awaited[i] = true;
@@ -706,7 +706,7 @@ static bool undo_atomic(struct builder *b, const struct service *failed)
     for (size_t i = 0; i < b->n; i++) {
         const struct service *live = &b->services[i];
         const struct recorded_service *then = deploy_record_find(target, live->name);
-        is_changed[i] = !spec_is_one_off(&live->spec) && !runs_once_now(b, live) &&
+        is_changed[i] = !one_off_applies(&live->spec) && !runs_once_now(b, live) &&
                         !(then && deploy_record_specs_match(&then->spec, &live->spec));
         is_all &= !is_changed[i] || mode_is_job(live->spec.mode) || goes_back_unasked(b, live);
     }
@@ -917,10 +917,10 @@ static void finish_change(struct builder *b)
     }
     for (size_t i = 0; i < b->n && change->prune; i++)
         if (b->fates[i] != FATE_REMOVED && b->fates[i] != FATE_RESTORED &&
-            !spec_is_one_off(&b->services[i].spec))
+            !one_off_applies(&b->services[i].spec))
             LIST_ADD(change->keep) = str_copy(b->services[i].name);
     for (size_t i = 0; i < b->n && change->prune && b->order->failure; i++)
-        if (spec_is_one_off(&b->services[i].spec)) /* a person's rollback has prune_amend() */
+        if (one_off_applies(&b->services[i].spec)) /* a person's rollback has prune_amend() */
             LIST_ADD(change->keep) = str_copy(b->services[i].name);
     for (size_t i = 0; i < change->services_n; i++)
         drop_missing_dependencies(b, &change->services[i].spec);

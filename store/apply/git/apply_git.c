@@ -5,12 +5,12 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/audit_trail.h"
-#include "store/git/git_state.h"
-#include "store/git/git_tag_order.h"
+#include "store/git/git_stack.h"
+#include "store/git/git_version.h"
 #include "store/level.h"
-#include "store/quota/stop_previews_for_quota.h"
+#include "store/quota/preview_yield.h"
 
-void git_set_text(char **field, const char *text)
+void apply_git_set_text(char **field, const char *text)
 {
     char *copy = str_copy(text);
     free(*field);
@@ -40,11 +40,11 @@ static int check_set(struct apply *apply, const struct change_git_set *change,
     cleanup_of(cluster) struct cluster cluster = {0};
     cleanup_of(git_stack) struct git_stack row = {0};
     cleanup_of(stack) struct stack stack = {0};
-    cleanup_free char *project = git_project(name);
+    cleanup_free char *project = git_source_project(name);
     if (!name_is_valid(name))
         return err_set(err, ERR_INVALID,
                        "invalid name '%.64s': use lowercase letters, digits, '_' and '-'", name);
-    if (git_settings_check(&given->settings, err) < 0 ||
+    if (git_source_check_settings(&given->settings, err) < 0 ||
         apply_get(apply, TABLE_CLUSTER, 1, &cluster, err) < 0)
         return err->code;
     if (given->credentials.data.len > GIT_CREDENTIALS_MAX)
@@ -127,13 +127,13 @@ static void restart_stacks(struct apply *apply, const struct change_git_set *cha
         if (own && !is_same(old->settings.tag, settings->tag) &&
             store_level(apply->store) >= GIT_VERSION_LEVEL)
             free(steal(&row->ref));
-        git_stack_enter(apply, row, GIT_PENDING);
+        apply_git_stack_enter(apply, row, GIT_PENDING);
         apply_put(apply, TABLE_GIT_STACK, row);
     }
     record_free_list(&git_stack_type, rows, n);
 }
 
-void git_restart_deploys_of(struct apply *apply, int64_t owner_id)
+void apply_git_restart_deploys_of(struct apply *apply, int64_t owner_id)
 {
     struct git_stack *rows;
     size_t n;
@@ -144,7 +144,7 @@ void git_restart_deploys_of(struct apply *apply, int64_t owner_id)
             store_find(apply->store, TABLE_GIT_SOURCE, rows[i].source, &source) < 0 ||
             source.owner_id != owner_id)
             continue;
-        git_stack_enter(apply, &rows[i], GIT_PENDING);
+        apply_git_stack_enter(apply, &rows[i], GIT_PENDING);
         apply_put(apply, TABLE_GIT_STACK, &rows[i]);
     }
     record_free_list(&git_stack_type, rows, n);
@@ -229,20 +229,20 @@ static bool follows_a_tag(struct apply *apply, const struct git_stack *row)
     return found;
 }
 
-bool git_stack_look_again(struct apply *apply, struct git_stack *row)
+bool apply_git_stack_look_again(struct apply *apply, struct git_stack *row)
 {
     if (store_level(apply->store) < GIT_RECHECK_LEVEL || row->state == GIT_PENDING ||
         !is_active(row) || row->canceled || (row->state == GIT_DEPLOYING && row->is_called))
         return false;
     if (row->state == GIT_DEPLOYING)
         return row->is_called = true;
-    if (row->applied ? !follows_a_tag(apply, row) || preview_has_yielded(apply->store, row)
+    if (row->applied ? !follows_a_tag(apply, row) || preview_yield_is_done(apply->store, row)
                      : row->held)
         return false;
     if (row->applied)
         row->attempt = GIT_RECHECK;
     row->applied = false;
-    git_stack_enter(apply, row, GIT_PENDING);
+    apply_git_stack_enter(apply, row, GIT_PENDING);
     return true;
 }
 
@@ -260,7 +260,7 @@ static void act_on_stack(struct apply *apply, const struct git_source *source,
 {
     bool own = !git_stack_is_preview(row);
     if (action == GIT_REMOVE && own) {
-        git_stack_enter(apply, row, GIT_REMOVING);
+        apply_git_stack_enter(apply, row, GIT_REMOVING);
         apply_delete(apply, TABLE_GIT_STACK, row->id);
         return;
     }
@@ -270,7 +270,7 @@ static void act_on_stack(struct apply *apply, const struct git_source *source,
     cleanup_free char *setback = syncs ? git_stack_setback(apply->store, row) : NULL;
     bool retried = syncs && (row->state == GIT_FAILED || missing || setback);
     if (!forced && !retried && !(action == GIT_PAUSE && row->state == GIT_DEPLOYING)) {
-        if ((syncs || action == GIT_POLL) && git_stack_look_again(apply, row))
+        if ((syncs || action == GIT_POLL) && apply_git_stack_look_again(apply, row))
             apply_put(apply, TABLE_GIT_STACK, row);
         return;
     }
@@ -280,7 +280,7 @@ static void act_on_stack(struct apply *apply, const struct git_source *source,
         row->attempt = GIT_RETRY;
     row->forced |= forced && !is_unchecked(apply->store, source, row);
     row->applied &= action == GIT_PAUSE;
-    git_stack_enter(apply, row, GIT_PENDING);
+    apply_git_stack_enter(apply, row, GIT_PENDING);
     apply_put(apply, TABLE_GIT_STACK, row);
 }
 
@@ -292,12 +292,12 @@ static int cancel_deploy(struct apply *apply, const struct change_git_act *chang
     if (store_find(apply->store, TABLE_GIT_STACK, stack, &row) < 0 ||
         !str_equal(row.source, change->name) || !git_stack_is_under_way(&row))
         return err_set(err, ERR_NOTFOUND, "no commit of %.64s is being deployed", stack);
-    git_stack_enter(apply, &row, GIT_FAILED);
+    apply_git_stack_enter(apply, &row, GIT_FAILED);
     row.canceled = true;
     row.held = row.awaits_image = row.rewritten = row.forced = false;
     row.retries = 0;
     free(steal(&row.log)); /* it is that of an earlier deploy */
-    git_set_text(&row.error, "the deploy was canceled");
+    apply_git_set_text(&row.error, "the deploy was canceled");
     apply_put(apply, TABLE_GIT_STACK, &row);
     apply_event(apply, "stack", stack, "deploy of commit %.7s canceled", row.commit);
     return 0;
@@ -337,7 +337,7 @@ int apply_git_act(struct apply *apply, const struct change_git_act *change, stru
         act_on_stack(apply, &source, &rows[i], action);
     record_free_list(&git_stack_type, rows, n);
     if (action == GIT_REMOVE) {
-        git_previews_follow(apply, &source, NULL, 0);
+        apply_git_previews_follow(apply, &source, NULL, 0);
         apply_delete(apply, TABLE_GIT_SOURCE, source.id);
         apply_event(apply, "stack", name, "git source removed");
         return 0;
@@ -388,21 +388,21 @@ int apply_git_report(struct apply *apply, const struct change_git_report *change
     if (problem && !*str_or_empty(source.problem))
         apply_event_as(apply, EVENT_ERROR, "stack", source.name, "git poll failed: %s", problem);
     if (!problem && !is_same(row.commit, change->ref.commit))
-        git_stack_want(apply, &row, &change->ref);
+        apply_git_stack_want(apply, &row, &change->ref);
     else if (!problem && !is_same(row.ref, change->ref.name)) {
         /* Another name for the same commit, such as a release candidate that became the release. */
-        git_set_text(&row.ref, change->ref.name);
+        apply_git_set_text(&row.ref, change->ref.name);
         if (row.applied && *str_or_empty(row.deployed_ref))
-            git_set_text(&row.deployed_ref, row.ref);
+            apply_git_set_text(&row.deployed_ref, row.ref);
         apply_put(apply, TABLE_GIT_STACK, &row);
     }
     if (listed)
-        git_previews_follow(apply, &source, change->branches, change->branches_n);
+        apply_git_previews_follow(apply, &source, change->branches, change->branches_n);
     if (!*str_or_empty(source.settings.known_hosts))
-        git_set_text(&source.settings.known_hosts, change->known_hosts);
-    git_set_text(&source.problem, problem);
-    git_set_text(&source.reason, change->reason);
-    git_set_text(&source.listing, change->listing);
+        apply_git_set_text(&source.settings.known_hosts, change->known_hosts);
+    apply_git_set_text(&source.problem, problem);
+    apply_git_set_text(&source.reason, change->reason);
+    apply_git_set_text(&source.listing, change->listing);
     source.answered = change->requests;
     source.reports++;
     apply_put(apply, TABLE_GIT_SOURCE, &source);
@@ -412,7 +412,7 @@ int apply_git_report(struct apply *apply, const struct change_git_report *change
 /* --- restores --------------------------------------------------------------------------------- */
 
 /* A newer commit must not be deployed before the data is back. */
-void git_sources_refound(struct apply *apply)
+void apply_git_sources_refound(struct apply *apply)
 {
     struct git_source *rows;
     struct err ignored;

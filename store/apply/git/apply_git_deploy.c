@@ -5,10 +5,10 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/reason.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 #include "store/level.h"
 
-void git_stack_enter(struct apply *apply, struct git_stack *row, enum git_state state)
+void apply_git_stack_enter(struct apply *apply, struct git_stack *row, enum git_state state)
 {
     cleanup_of(token) struct token token = {0};
     if (row->token_id && store_get(apply->store, TABLE_TOKEN, row->token_id, &token) == 0)
@@ -19,17 +19,17 @@ void git_stack_enter(struct apply *apply, struct git_stack *row, enum git_state 
     row->since_ms = apply->now_ms;
 }
 
-void git_stack_want(struct apply *apply, struct git_stack *row, const struct git_ref *ref)
+void apply_git_stack_want(struct apply *apply, struct git_stack *row, const struct git_ref *ref)
 {
-    git_set_text(&row->ref, ref->name);
-    git_set_text(&row->commit, ref->commit);
+    apply_git_set_text(&row->ref, ref->name);
+    apply_git_set_text(&row->commit, ref->commit);
     free(steal(&row->subject));
     row->commit_ms = apply->now_ms;
     row->applied = false;
     row->forced &= !row->held; /* the user has not seen the findings of this commit */
     row->retries = 0;
     row->attempt = row->forced && row->attempt == GIT_RETRY ? GIT_RETRY : GIT_NEW_COMMIT;
-    git_stack_enter(apply, row, GIT_PENDING);
+    apply_git_stack_enter(apply, row, GIT_PENDING);
     apply_put(apply, TABLE_GIT_STACK, row);
 }
 
@@ -40,7 +40,7 @@ static int64_t create_token(struct apply *apply, const struct change_git_begin *
     cleanup_free char *name = str_printf("git.%.59s", row->name);
     cleanup_free char *maker = str_printf("git source %s", row->source);
     /* No such stack is meant: the name selects the age key that previews may use. */
-    cleanup_free char *all_previews = git_previews_name(row->source);
+    cleanup_free char *all_previews = git_source_previews_name(row->source);
     char *scope[] = {row->name, all_previews};
     bool preview = git_stack_is_preview(row);
     struct token token = {.id = apply_next_id(apply), /* borrows */
@@ -83,7 +83,7 @@ int apply_git_begin(struct apply *apply, const struct change_git_begin *change, 
     /* Expiry is the leader's to check: it has a clock. */
     if (git_source_owner(apply->store, &source, 0, &owner, err) < 0)
         return err->code;
-    git_stack_enter(apply, &row, GIT_DEPLOYING);
+    apply_git_stack_enter(apply, &row, GIT_DEPLOYING);
     row.token_id = apply->made = create_token(apply, change, &row, &owner);
     apply_put(apply, TABLE_GIT_STACK, &row);
     return 0;
@@ -114,7 +114,7 @@ static void end_unchanged(struct apply *apply, struct git_stack *row)
     row->applied = true;
     row->held = row->awaits_image = row->rewritten = false;
     row->retries = 0;
-    git_stack_enter(apply, row, *str_or_empty(row->error) ? GIT_FAILED : GIT_DEPLOYED);
+    apply_git_stack_enter(apply, row, *str_or_empty(row->error) ? GIT_FAILED : GIT_DEPLOYED);
 }
 
 static void end_attempt(struct apply *apply, struct git_stack *row,
@@ -128,20 +128,20 @@ static void end_attempt(struct apply *apply, struct git_stack *row,
                        outcome->error);
     /* The first time that a ref has moved, the next poll is expected to bring the new commit. */
     bool waits = outcome->moved && row->retries == 0;
-    git_stack_enter(apply, row, waits ? GIT_PENDING : failed ? GIT_FAILED : GIT_DEPLOYED);
+    apply_git_stack_enter(apply, row, waits ? GIT_PENDING : failed ? GIT_FAILED : GIT_DEPLOYED);
     row->retries = failed && outcome->retry ? row->retries + 1 : 0;
     row->forced &= row->retries > 0;
     if (waits) {
         poll_again(apply, row->source);
     } else {
-        git_set_text(&row->error, outcome->error);
+        apply_git_set_text(&row->error, outcome->error);
         row->held = outcome->held;
         row->rewritten = outcome->rewritten;
         row->awaits_image = outcome->awaits_image;
     }
     if (row->applied)
         set_warnings(row, outcome);
-    git_set_text(&row->log, outcome->log);
+    apply_git_set_text(&row->log, outcome->log);
 }
 
 int apply_git_end(struct apply *apply, const struct change_git_end *change, struct err *err)
@@ -162,9 +162,9 @@ int apply_git_end(struct apply *apply, const struct change_git_end *change, stru
     if (row.applied)
         row.attempt = GIT_NEW_COMMIT;
     if (*str_or_empty(outcome->subject))
-        git_set_text(&row.subject, outcome->subject);
+        apply_git_set_text(&row.subject, outcome->subject);
     if (was_called)
-        git_stack_look_again(apply, &row);
+        apply_git_stack_look_again(apply, &row);
     apply_put(apply, TABLE_GIT_STACK, &row);
     return 0;
 }
@@ -224,13 +224,14 @@ static int claim_preview(struct apply *apply, const struct change_stack_deploy *
     return claim_volumes(apply, change, row, err);
 }
 
-int git_on_deploy(struct apply *apply, const struct change_stack_deploy *change, struct err *err)
+int apply_git_on_deploy(struct apply *apply, const struct change_stack_deploy *change,
+                        struct err *err)
 {
     cleanup_of(git_stack) struct git_stack row = {0};
     if (store_count(apply->store, TABLE_GIT_STACK) == 0 ||
         store_find(apply->store, TABLE_GIT_STACK, change->name, &row) < 0)
         return 0;
-    cleanup_free char *project = git_project(row.source);
+    cleanup_free char *project = git_source_project(row.source);
     if (!str_equal(change->project, project)) {
         /* Somebody takes the stack over, and with it the data. */
         row.owns_stack = false;
@@ -248,14 +249,14 @@ int git_on_deploy(struct apply *apply, const struct change_stack_deploy *change,
         if (git_stack_is_preview(&row) && claim_preview(apply, change, &row, err) < 0)
             return err->code;
         if (*str_or_empty(row.yielded))
-            git_preview_set_running(apply, &row, true);
+            apply_git_preview_set_running(apply, &row, true);
         free(steal(&row.yielded));
         if (store_level(apply->store) >= GIT_RECHECK_LEVEL)
             row.applied_index = apply->index;
         row.applied = true;
         row.adopt = row.forced = false;
-        git_set_text(&row.deployed, row.commit);
-        git_set_text(&row.deployed_ref, row.ref);
+        apply_git_set_text(&row.deployed, row.commit);
+        apply_git_set_text(&row.deployed_ref, row.ref);
     }
     apply_put(apply, TABLE_GIT_STACK, &row);
     return 0;

@@ -4,9 +4,9 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 #include "store/level.h"
-#include "store/resource_owner.h"
+#include "store/owner.h"
 
 enum {
     LABEL_MAX = 36, /* leaves room for another host's label in front, and for the source's name */
@@ -113,7 +113,7 @@ static bool create(struct apply *apply, const struct git_source *source, const s
              (has_secrets(apply, row.name) || (is_seen && has_traces(apply->store, row.name)))))
             continue;
         row.id = apply_next_id(apply);
-        git_stack_want(apply, &row, ref);
+        apply_git_stack_want(apply, &row, ref);
         apply_event(apply, "stack", row.name, "preview of branch %s added",
                     git_ref_short(ref->name));
         return true;
@@ -134,7 +134,7 @@ static void begin_removal(struct apply *apply, struct git_stack *row, bool expir
         if (row->owns_stack)
             apply_stack_remove(apply, &(struct change_stack_remove){row->name}, &ignored);
         free(steal(&row->error));
-        git_stack_enter(apply, row, GIT_REMOVING);
+        apply_git_stack_enter(apply, row, GIT_REMOVING);
     }
     row->expires = expires;
     apply_put(apply, TABLE_GIT_STACK, row);
@@ -157,12 +157,12 @@ static bool follow(struct apply *apply, const struct git_source *source, struct 
     free(row->host);
     row->host = host;
     if (moved)
-        git_stack_want(apply, row, branch);
+        apply_git_stack_want(apply, row, branch);
     return true;
 }
 
-void git_previews_follow(struct apply *apply, struct git_source *source,
-                         const struct git_ref *branches, size_t n)
+void apply_git_previews_follow(struct apply *apply, struct git_source *source,
+                               const struct git_ref *branches, size_t n)
 {
     const int64_t limit = source->settings.preview_limit ?: GIT_PREVIEWS_DEFAULT;
     const size_t rows_max = is_of_tenant(apply->store, source) ? TENANT_ROWS_MAX : SIZE_MAX;
@@ -223,7 +223,7 @@ static void finish_removal(struct apply *apply, struct git_stack *row)
         remove_contents(apply, row);
     apply_event(apply, "stack", row->name, "preview removed");
     if (row->expires) {
-        git_stack_enter(apply, row, GIT_EXPIRED);
+        apply_git_stack_enter(apply, row, GIT_EXPIRED);
         row->owns_stack = false;
         while (row->volumes_n > 0)
             free(row->volumes[--row->volumes_n]);
@@ -241,7 +241,7 @@ static void finish_removal(struct apply *apply, struct git_stack *row)
     apply_put(apply, TABLE_GIT_SOURCE, &source);
 }
 
-void git_preview_set_running(struct apply *apply, const struct git_stack *row, bool start)
+void apply_git_preview_set_running(struct apply *apply, const struct git_stack *row, bool start)
 {
     cleanup_of(stack) struct stack stack = {0};
     struct service *services;
@@ -271,13 +271,13 @@ int apply_git_preview(struct apply *apply, const struct change_git_preview *chan
         return err_set(err, ERR_CONFLICT, "preview %s was modified concurrently", row.name);
     if (*str_or_empty(change->yields)) {
         apply_event_as(apply, EVENT_WARNING, "stack", row.name, "%s", change->yields);
-        git_preview_set_running(apply, &row, false);
-        git_set_text(&row.yielded, change->yields);
+        apply_git_preview_set_running(apply, &row, false);
+        apply_git_set_text(&row.yielded, change->yields);
         apply_put(apply, TABLE_GIT_STACK, &row);
     } else if (row.state != GIT_REMOVING) {
         begin_removal(apply, &row, true);
     } else if (*str_or_empty(change->error)) {
-        git_set_text(&row.error, change->error);
+        apply_git_set_text(&row.error, change->error);
         apply_put(apply, TABLE_GIT_STACK, &row);
     } else {
         finish_removal(apply, &row);

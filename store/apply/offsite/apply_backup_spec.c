@@ -12,7 +12,7 @@ static bool has_program(char *const *words, size_t n)
 int backup_spec_validate(const struct spec *spec, const char *object, struct err *err)
 {
     const struct backup_spec *backup = &spec->backup;
-    if (offsite_schedule_check(backup->schedule, err) < 0)
+    if (apply_offsite_schedule_check(backup->schedule, err) < 0)
         return err_wrap(err, "%s", object);
     if (!has_program(backup->dump, backup->dump_n) ||
         !has_program(backup->restore, backup->restore_n))

@@ -7,8 +7,8 @@
 #include "base/reason.h"
 #include "base/time/cron.h"
 
-int offsite_target_get(struct apply *apply, const char *name, struct offsite_target *ret,
-                       struct err *err)
+int apply_offsite_target_get(struct apply *apply, const char *name, struct offsite_target *ret,
+                             struct err *err)
 {
     name = str_or_empty(name);
     if (store_find(apply->store, TABLE_OFFSITE_TARGET, name, ret) == 0)
@@ -17,7 +17,7 @@ int offsite_target_get(struct apply *apply, const char *name, struct offsite_tar
                           "no such backup target: %.64s (see 'wherry backup target ls')", name);
 }
 
-int offsite_schedule_check(const char *schedule, struct err *err)
+int apply_offsite_schedule_check(const char *schedule, struct err *err)
 {
     struct cron cron;
     schedule = str_or_empty(schedule);
@@ -42,7 +42,7 @@ static int check_settings(const struct offsite_settings *s, struct err *err)
                        "the numbers of backups to keep are all 0: keep at least one backup");
     if (s->limit_bytes < 0 || strlen(str_or_empty(s->zone)) > TIME_ZONE_MAX)
         return err_set(err, ERR_INVALID, "invalid bandwidth limit or time zone");
-    return offsite_schedule_check(s->schedule, err);
+    return apply_offsite_schedule_check(s->schedule, err);
 }
 
 static int check_target(struct apply *apply, const struct offsite_target *t, struct err *err)
@@ -88,7 +88,7 @@ static int delete_jobs(struct apply *apply, const char *target, struct err *err)
 {
     struct offsite_job *rows;
     size_t n;
-    if (offsite_restore_reads(apply, target))
+    if (apply_offsite_restore_reads(apply, target))
         return err_set(err, ERR_BUSY,
                        "cannot remove or replace backup target %s while a restore is reading from "
                        "it: wait, or cancel the restore",
@@ -131,7 +131,7 @@ int apply_offsite_remove(struct apply *apply, const struct change_offsite_remove
                          struct err *err)
 {
     cleanup_of(offsite_target) struct offsite_target row = {0};
-    if (offsite_target_get(apply, change->name, &row, err) < 0 ||
+    if (apply_offsite_target_get(apply, change->name, &row, err) < 0 ||
         delete_jobs(apply, row.name, err) < 0)
         return err->code;
     apply_delete(apply, TABLE_OFFSITE_TARGET, row.id);
@@ -139,7 +139,7 @@ int apply_offsite_remove(struct apply *apply, const struct change_offsite_remove
     return 0;
 }
 
-void offsite_targets_clear_ledgers(struct apply *apply)
+void apply_offsite_targets_clear_ledgers(struct apply *apply)
 {
     struct offsite_target *rows;
     size_t n;

@@ -14,37 +14,37 @@
 
 /* Get the target called @name. If it does not exist, fail with ERR_NOTFOUND and a message for
  * users. */
-int offsite_target_get(struct apply *apply, const char *name, struct offsite_target *ret,
-                       struct err *err);
+int apply_offsite_target_get(struct apply *apply, const char *name, struct offsite_target *ret,
+                             struct err *err);
 
 /* Fail unless @schedule is empty, OFFSITE_OFF or a valid cron expression (base/time/cron.h). */
-int offsite_schedule_check(const char *schedule, struct err *err);
+int apply_offsite_schedule_check(const char *schedule, struct err *err);
 
 /* Fail if spec->backup is invalid. @object names the service in the message. */
 int backup_spec_validate(const struct spec *spec, const char *object, struct err *err);
 
-/* Empty each target's ledger (store/offsite/expected_snapshots.h), the record of the backups that
+/* Empty each target's ledger (store/offsite/offsite_ledger.h), the record of the backups that
  * it should contain. Call this for a restored state, because the old cluster may have pruned
  * backups after it saved the state. */
-void offsite_targets_clear_ledgers(struct apply *apply);
+void apply_offsite_targets_clear_ledgers(struct apply *apply);
 
 /* True while a restore needs @target. */
-bool offsite_restore_reads(struct apply *apply, const char *target);
+bool apply_offsite_restore_reads(struct apply *apply, const char *target);
 
 /* Write @row, and an event if the restore has ended. */
-void offsite_restore_save(struct apply *apply, struct offsite_restore *row);
+void apply_offsite_restore_save(struct apply *apply, struct data_operation *row);
 
 /* Apply @change, in which a node takes on a restore (RESTORE_OP_CLAIM) or reports its progress.
  * Fails with ERR_CONFLICT if the restore has ended. */
-int offsite_restore_progress(struct apply *apply, const struct change_offsite_restore *change,
-                             struct err *err);
+int apply_offsite_restore_progress(struct apply *apply, const struct change_offsite_restore *change,
+                                   struct err *err);
 
 /* Make sure that the project files of the last deploy do not overwrite the files that @row
  * restores. Does nothing if that deploy came after the restore was created. */
-void offsite_restore_keep_files(struct apply *apply, const struct offsite_restore *row);
+void apply_offsite_restore_keep_files(struct apply *apply, const struct data_operation *row);
 
 /* Delete the rows of restores that ended more than a week ago. */
-void offsite_restores_forget_ended(struct apply *apply);
+void apply_offsite_restores_forget_ended(struct apply *apply);
 
 /* Advance the volume moves of @group to their next phase, if all of them are ready for it. */
 void volume_move_advance(struct apply *apply, int64_t group);
@@ -63,23 +63,23 @@ void volume_move_go_on(struct apply *apply, int64_t group);
 
 /* Return true if a task may be running on the copy that @row has made. Then only its live move can
  * end @row. */
-bool volume_move_is_decided(struct apply *apply, const struct offsite_restore *row);
+bool volume_move_is_decided(struct apply *apply, const struct data_operation *row);
 
 /* Mark the volume moves of @group as failed, with the error @why. */
 void volume_move_fail(struct apply *apply, int64_t group, const struct err *why);
 
 /* Fail the moves that need @node, which is down or is being removed. Also fail its restores from an
  * archive, a snapshot or old data, if they have not changed their volume yet. */
-void offsite_restores_on_node_lost(struct apply *apply, const struct node *node);
+void apply_offsite_restores_on_node_lost(struct apply *apply, const struct node *node);
 
 /* Fail the active restore of @volume, which is being removed. */
-void offsite_restore_on_volume_removed(struct apply *apply, const char *volume);
+void apply_offsite_restore_on_volume_removed(struct apply *apply, const char *volume);
 
 /* Fail the restores on @node, which is being removed and has lost its volumes. A restore that tasks
  * are waiting for begins again on another node instead. */
-void offsite_restores_on_node_removed(struct apply *apply, const struct node *node);
+void apply_offsite_restores_on_node_removed(struct apply *apply, const struct node *node);
 
 /* Start the restores that were waiting for @stack, which has just been deployed. */
-void offsite_restores_on_deploy(struct apply *apply, const char *stack);
+void apply_offsite_restores_on_deploy(struct apply *apply, const char *stack);
 
 #endif

@@ -40,7 +40,7 @@ int apply_offsite_request(struct apply *apply, const struct change_offsite_reque
                           struct err *err)
 {
     cleanup_of(offsite_target) struct offsite_target target = {0};
-    if (offsite_target_get(apply, change->target, &target, err) < 0)
+    if (apply_offsite_target_get(apply, change->target, &target, err) < 0)
         return err->code;
     for (size_t i = 0; i < change->jobs_n; i++) {
         cleanup_of(offsite_job) struct offsite_job job = {0};
@@ -200,7 +200,7 @@ int apply_offsite_end(struct apply *apply, const struct change_offsite_end *chan
         strlen(str_or_empty(change->damage.error)) > OFFSITE_ERROR_MAX ||
         change->damage.backups_n > OFFSITE_AFFECTED_MAX)
         return err_set(err, ERR_TOOBIG, "the report of a backup job is too long to store");
-    if (offsite_target_get(apply, change->target, &target, err) < 0)
+    if (apply_offsite_target_get(apply, change->target, &target, err) < 0)
         return err->code;
     offsite_job_find(apply->store, target.name, change->job.kind, change->job.item, &job);
     bool is_current = job.running.index != 0 && job.running.index == change->run.index &&
@@ -257,7 +257,7 @@ static int check_exclusion(struct apply *apply, const char *target, bool is_prun
                          jobs[i].name);
     }
     record_free_list(&offsite_job_type, jobs, n);
-    if (rv == 0 && is_prune && offsite_restore_reads(apply, target))
+    if (rv == 0 && is_prune && apply_offsite_restore_reads(apply, target))
         return err_set(err, ERR_BUSY,
                        "cannot prune backup target %s while a restore is reading from it", target);
     return rv;
@@ -271,7 +271,7 @@ int apply_offsite_begin(struct apply *apply, const struct change_offsite_begin *
     bool is_prune = false;
     for (size_t i = 0; i < change->jobs_n; i++)
         is_prune |= change->jobs[i].kind == OFFSITE_PRUNE;
-    if (offsite_target_get(apply, change->target, &target, err) < 0 ||
+    if (apply_offsite_target_get(apply, change->target, &target, err) < 0 ||
         apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0 ||
         check_exclusion(apply, target.name, is_prune, err) < 0)
         return err->code;

@@ -5,14 +5,14 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/apply/deploy/apply_data_rollback.h"
-#include "store/apply/refound/restored_global_services.h"
+#include "store/apply/refound/restored_globals.h"
 #include "store/apply/refound/surviving_data.h"
-#include "store/apply/storage/apply_host_path.h"
 #include "store/apply/storage/apply_replication.h"
-#include "store/apply/storage/apply_storage_had_data.h"
+#include "store/apply/storage/host_paths.h"
+#include "store/apply/storage/storage_marks.h"
 #include "store/level.h"
-#include "store/offsite/offsite_host_paths.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
+#include "store/offsite/offsite_path.h"
 #include "store/replication/replication.h"
 #include "store/storage/volume_operation.h"
 #include "store/storage/volume_users.h"
@@ -25,15 +25,15 @@ enum {
     NAMED_OPERATION_LEVEL = 12, /* errors are stored, so all nodes must word them alike */
 };
 
-bool offsite_restore_reads(struct apply *apply, const char *target)
+bool apply_offsite_restore_reads(struct apply *apply, const char *target)
 {
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     size_t n;
     bool reads = false;
     store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++)
         reads |= str_equal(rows[i].target, target) && rows[i].phase <= RESTORE_FETCHING;
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
     return reads;
 }
 
@@ -45,13 +45,13 @@ static struct err canceled_by(const char *error)
     return why;
 }
 
-static void fail(struct apply *apply, struct offsite_restore *row, struct err why)
+static void fail(struct apply *apply, struct data_operation *row, struct err why)
 {
     if (volume_move_is_decided(apply, row))
         return;
-    offsite_restore_set_error(row, &why);
+    data_operation_set_error(row, &why);
     row->phase = RESTORE_FAILED;
-    offsite_restore_save(apply, row);
+    apply_offsite_restore_save(apply, row);
     if (row->origin == ORIGIN_MOVE)
         volume_move_fail(apply, row->group, &why);
     apply_data_rollback_advance(apply, row);
@@ -66,7 +66,7 @@ static bool is_clean_entry(const char *entry)
     return !strstr(framed, "//") && !strstr(framed, "/./") && !strstr(framed, "/../");
 }
 
-static bool has_valid_source(const struct offsite_restore *given)
+static bool has_valid_source(const struct data_operation *given)
 {
     const char *source = str_or_empty(given->source), *snapshot = str_or_empty(given->snapshot);
     if (given->origin == ORIGIN_BACKUP)
@@ -76,7 +76,7 @@ static bool has_valid_source(const struct offsite_restore *given)
            (given->origin == ORIGIN_OLD_DATA || !*str_or_empty(given->entry));
 }
 
-static int check_given(const struct offsite_restore *given, struct err *err)
+static int check_given(const struct data_operation *given, struct err *err)
 {
     const char *texts[] = {given->destination, given->source,  given->snapshot, given->entry,
                            given->stack,       given->service, given->note};
@@ -94,7 +94,7 @@ static int check_given(const struct offsite_restore *given, struct err *err)
     if (*entry && (given->kind != OFFSITE_VOLUME || !is_clean_entry(entry)))
         return err_set(err, ERR_INVALID, "invalid path '%.150s': it must be inside the volume",
                        entry);
-    if (given->kind != OFFSITE_VOLUME || offsite_is_host_path(given->destination))
+    if (given->kind != OFFSITE_VOLUME || offsite_path_is_item(given->destination))
         return 0;
     cleanup_free char *volume = offsite_item_volume(given->destination);
     return volume_name_check(volume + slot_volume_is_name(volume), err); /* without its '_' */
@@ -102,7 +102,7 @@ static int check_given(const struct offsite_restore *given, struct err *err)
 
 /* The tasks that mount the destination of @row and are not on the node @node_id would go on with
  * the old copy when their node is back, and no backup would have what they write. */
-static void end_tasks_elsewhere(struct apply *apply, const struct offsite_restore *row,
+static void end_tasks_elsewhere(struct apply *apply, const struct data_operation *row,
                                 int64_t node_id)
 {
     struct task *tasks;
@@ -116,7 +116,7 @@ static void end_tasks_elsewhere(struct apply *apply, const struct offsite_restor
                                             .reason = "its volume is restored on another node"};
         if (task->node_id != node_id && !task_is_terminal(task->state) &&
             store_task_spec(apply->store, task, &spec) == 0 && !mode_is_global(spec.mode) &&
-            offsite_restore_is_mounted(row, task->stack, task->service, task->slot, &spec))
+            data_operation_is_mounted(row, task->stack, task->service, task->slot, &spec))
             apply_task_end(apply, &end, &ignored);
     }
     record_free_list(&task_type, tasks, n);
@@ -143,7 +143,7 @@ static int check_siblings(struct apply *apply, const struct spec *spec, int64_t 
     return 0;
 }
 
-static int check_new_home(struct apply *apply, const struct offsite_restore *row, int64_t node_id,
+static int check_new_home(struct apply *apply, const struct data_operation *row, int64_t node_id,
                           struct err *err)
 {
     struct service *services;
@@ -153,7 +153,7 @@ static int check_new_home(struct apply *apply, const struct offsite_restore *row
     for (size_t i = 0; i < n && rv == 0; i++) {
         const struct service *s = &services[i];
         if (!s->removed && !mode_is_global(s->spec.mode) &&
-            offsite_restore_is_mounted(row, s->stack, s->name, 0, &s->spec))
+            data_operation_is_mounted(row, s->stack, s->name, 0, &s->spec))
             rv = check_siblings(apply, &s->spec, node_id, err);
     }
     record_free_list(&service_type, services, n);
@@ -175,7 +175,7 @@ static int move_home(struct apply *apply, struct volume *volume, int64_t node_id
 }
 
 static int check_home(const struct volume *volume, const struct node *home,
-                      const struct offsite_restore *row, int64_t node_id, struct err *err)
+                      const struct data_operation *row, int64_t node_id, struct err *err)
 {
     const char *name = home->id ? home->name : str_or_empty(volume->home_name);
     const bool is_lost = home->id ? home->status != NODE_UP : *name != '\0';
@@ -199,7 +199,7 @@ static int check_home(const struct volume *volume, const struct node *home,
                                          : "to restore all of it on another node, add --node NAME");
 }
 
-static int prepare_volume(struct apply *apply, struct offsite_restore *row, int64_t node_id,
+static int prepare_volume(struct apply *apply, struct data_operation *row, int64_t node_id,
                           struct err *err)
 {
     cleanup_of(volume) struct volume volume = {0};
@@ -228,7 +228,7 @@ static int prepare_volume(struct apply *apply, struct offsite_restore *row, int6
     return move_home(apply, &volume, node_id, err);
 }
 
-static int check_host_path(struct apply *apply, const struct offsite_restore *row, const char *path,
+static int check_host_path(struct apply *apply, const struct data_operation *row, const char *path,
                            int64_t node_id, struct err *err)
 {
     cleanup_of(host_path) struct host_path known = {0};
@@ -240,29 +240,29 @@ static int check_host_path(struct apply *apply, const struct offsite_restore *ro
         return err_set(err, ERR_NOTFOUND,
                        "no service keeps data at %.130s (see 'wherry volume path ls')", path);
     if (node_id != 0 || store_find(apply->store, TABLE_NODE,
-                                   str_or_empty(offsite_restore_node_name(row)), &node) < 0)
+                                   str_or_empty(data_operation_node_name(row)), &node) < 0)
         return err_set(
             err, ERR_INVALID,
             "to restore a host path, specify a node of the cluster in the form %.130s@NODE", path);
     return 0;
 }
 
-static int prepare(struct apply *apply, struct offsite_restore *row, int64_t node_id,
+static int prepare(struct apply *apply, struct data_operation *row, int64_t node_id,
                    struct err *err)
 {
     cleanup_of(slot_data) struct slot_data data = {0};
     cleanup_of(volume) struct volume volume = {0};
     cleanup_free char *name = offsite_item_volume(row->destination);
-    if (offsite_is_host_path(name))
+    if (offsite_path_is_item(name))
         return check_host_path(apply, row, name, node_id, err);
-    if (!slot_volume_is_name(name) && !offsite_restore_node_name(row))
+    if (!slot_volume_is_name(name) && !data_operation_node_name(row))
         return prepare_volume(apply, row, node_id, err);
     if (node_id != 0)
         return err_set(err, ERR_INVALID,
                        "cannot choose a node for this volume, because it is restored where its "
                        "task runs: omit --node");
     if (slot_volume_is_name(name))
-        row->fresh |= offsite_restore_find_slot(apply->store, row->destination, &data) < 0;
+        row->fresh |= data_operation_find_slot(apply->store, row->destination, &data) < 0;
     else if (row->phase != RESTORE_HELD &&
              store_find(apply->store, TABLE_VOLUME, name, &volume) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, name,
@@ -271,9 +271,9 @@ static int prepare(struct apply *apply, struct offsite_restore *row, int64_t nod
 }
 
 /* One that is stuck gives way to another, but what it has closed stays closed. */
-static int replace_old(struct apply *apply, struct offsite_restore *row, struct err *err)
+static int replace_old(struct apply *apply, struct data_operation *row, struct err *err)
 {
-    cleanup_of(offsite_restore) struct offsite_restore old = {0};
+    cleanup_of(data_operation) struct data_operation old = {0};
     cleanup_of(node) struct node node = {0};
     struct err why;
     if (row->kind == OFFSITE_VOLUME &&
@@ -282,35 +282,35 @@ static int replace_old(struct apply *apply, struct offsite_restore *row, struct 
         return err_set_from(err, &why, why.code, "%s", why.msg);
     if (store_find(apply->store, TABLE_OFFSITE_RESTORE, row->name, &old) < 0)
         return 0;
-    const bool is_stuck = old.failures > 0 || offsite_restore_waits_for_user(apply->store, &old) ||
+    const bool is_stuck = old.failures > 0 || data_operation_waits_for_user(apply->store, &old) ||
                           store_get(apply->store, TABLE_NODE, old.node_id, &node) < 0 ||
                           node.status != NODE_UP;
-    if (offsite_restore_is_active(&old) && (!is_stuck || *str_or_empty(row->entry)))
+    if (data_operation_is_active(&old) && (!is_stuck || *str_or_empty(row->entry)))
         return err_set_reason(err, ERR_EXISTS, REASON_RESTORING, old.destination,
                               "%.130s is already being restored (see 'wherry status')",
                               old.destination);
-    row->fresh |= offsite_restore_data_is_incomplete(&old);
-    if (offsite_restore_is_active(&old) && offsite_restore_awaits_rollback(&old))
+    row->fresh |= data_operation_data_is_incomplete(&old);
+    if (data_operation_is_active(&old) && data_operation_awaits_rollback(&old))
         fail(apply, &old, canceled_by("another restore has replaced it"));
     apply_delete(apply, TABLE_OFFSITE_RESTORE, old.id);
     return 0;
 }
 
 /* Stacks that are restored together may need the same one. */
-static bool is_loading_image(struct apply *apply, const struct offsite_restore *given)
+static bool is_loading_image(struct apply *apply, const struct data_operation *given)
 {
-    cleanup_of(offsite_restore) struct offsite_restore old = {0};
+    cleanup_of(data_operation) struct data_operation old = {0};
     return given->kind == OFFSITE_IMAGE &&
-           offsite_restore_find_active(apply->store, OFFSITE_IMAGE, given->destination, &old) &&
+           data_operation_find_active(apply->store, OFFSITE_IMAGE, given->destination, &old) &&
            old.phase == RESTORE_FETCHING && old.failures == 0;
 }
 
-static int create(struct apply *apply, const struct offsite_restore *given, int64_t node_id,
+static int create(struct apply *apply, const struct data_operation *given, int64_t node_id,
                   struct err *err)
 {
     cleanup_of(offsite_target) struct offsite_target target = {0};
-    cleanup_free char *name = offsite_restore_name(given->kind, given->destination);
-    struct offsite_restore row = *given; /* borrows */
+    cleanup_free char *name = data_operation_name(given->kind, given->destination);
+    struct data_operation row = *given; /* borrows */
     row.name = name;
     row.storage = row.kept = row.reason = row.error = NULL;
     row.node_id = row.percent = row.failures = row.created_index = 0;
@@ -320,7 +320,7 @@ static int create(struct apply *apply, const struct offsite_restore *given, int6
         return 0;
     if (check_given(given, err) < 0 ||
         (row.origin == ORIGIN_BACKUP &&
-         offsite_target_get(apply, given->target, &target, err) < 0) ||
+         apply_offsite_target_get(apply, given->target, &target, err) < 0) ||
         replace_old(apply, &row, err) < 0)
         return err->code;
     if (row.kind == OFFSITE_VOLUME && prepare(apply, &row, node_id, err) < 0)
@@ -331,29 +331,29 @@ static int create(struct apply *apply, const struct offsite_restore *given, int6
     if (row.kind == OFFSITE_FILE && row.phase == RESTORE_HELD)
         host_paths_on_file_restore(apply, row.destination);
     restored_globals_hand_over(apply, &row);
-    offsite_restore_save(apply, &row);
-    cleanup_free char *origin = offsite_restore_origin(&row);
+    apply_offsite_restore_save(apply, &row);
+    cleanup_free char *origin = data_operation_origin(&row);
     if (row.kind == OFFSITE_VOLUME)
         apply_event(apply, "volume", row.destination, "is being restored from %s", origin);
     return 0;
 }
 
-void offsite_restores_forget_ended(struct apply *apply)
+void apply_offsite_restores_forget_ended(struct apply *apply)
 {
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     size_t n;
     store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++)
-        if (!offsite_restore_is_active(&rows[i]) &&
+        if (!data_operation_is_active(&rows[i]) &&
             rows[i].updated_ms < apply->now_ms - KEEP_ENDED_MS)
             apply_delete(apply, TABLE_OFFSITE_RESTORE, rows[i].id);
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
 }
 
 static int create_all(struct apply *apply, const struct change_offsite_restore *change,
                       struct err *err)
 {
-    offsite_restores_forget_ended(apply);
+    apply_offsite_restores_forget_ended(apply);
     for (size_t i = 0; i < change->restores_n; i++)
         if (create(apply, &change->restores[i], change->node_id, err) < 0)
             return err->code;
@@ -370,7 +370,7 @@ static bool is_named(const struct change_offsite_restore *change, const char *na
     return change->restores_n == 0;
 }
 
-static void release(struct apply *apply, struct offsite_restore *row)
+static void release(struct apply *apply, struct data_operation *row)
 {
     if (row->diverged)
         return;
@@ -378,27 +378,27 @@ static void release(struct apply *apply, struct offsite_restore *row)
     if (row->kind == OFFSITE_STATE)
         restored_globals_stop(apply, row);
     row->created_ms = apply->now_ms;
-    offsite_restore_save(apply, row);
+    apply_offsite_restore_save(apply, row);
 }
 
 static void release_or_remove(struct apply *apply, const struct change_offsite_restore *change)
 {
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     size_t n;
     store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++) {
-        struct offsite_restore *row = &rows[i];
+        struct data_operation *row = &rows[i];
         if (!is_named(change, row->name))
             continue;
-        if (change->operation == RESTORE_OP_REMOVE && !offsite_restore_is_active(row))
+        if (change->operation == RESTORE_OP_REMOVE && !data_operation_is_active(row))
             apply_delete(apply, TABLE_OFFSITE_RESTORE, row->id);
         else if (change->operation == RESTORE_OP_RELEASE && row->phase == RESTORE_HELD)
             release(apply, row);
     }
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
 }
 
-static void keep_diverged_copy(struct apply *apply, struct offsite_restore *row)
+static void keep_diverged_copy(struct apply *apply, struct data_operation *row)
 {
     row->phase = RESTORE_DONE;
     row->survived = true;
@@ -406,16 +406,16 @@ static void keep_diverged_copy(struct apply *apply, struct offsite_restore *row)
     row->updated_ms = apply->now_ms;
     apply_put(apply, TABLE_OFFSITE_RESTORE, row);
     apply_event(apply, "volume", row->destination, "keeps its files instead of the backup");
-    replication_resume(apply, row->destination, &(struct err){0});
+    apply_replication_resume(apply, row->destination, &(struct err){0});
 }
 
-static int cancel(struct apply *apply, const struct offsite_restore *given, struct err *err)
+static int cancel(struct apply *apply, const struct data_operation *given, struct err *err)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     if (given->origin == ORIGIN_CONVERSION)
-        return replication_cancel(apply, str_or_empty(given->destination), err);
+        return apply_replication_cancel(apply, str_or_empty(given->destination), err);
     if (store_find(apply->store, TABLE_OFFSITE_RESTORE, str_or_empty(given->name), &row) < 0 ||
-        !offsite_restore_is_active(&row) || row.kind == OFFSITE_STATE)
+        !data_operation_is_active(&row) || row.kind == OFFSITE_STATE)
         return err_set(err, ERR_NOTFOUND, "%.130s is not being restored",
                        str_or_empty(given->name));
     if (row.diverged) {
@@ -437,10 +437,10 @@ static int cancel(struct apply *apply, const struct offsite_restore *given, stru
         return 0;
     }
     const struct err why = canceled_by("canceled");
-    offsite_restore_set_error(&row, &why);
+    data_operation_set_error(&row, &why);
     row.phase = RESTORE_EXCHANGING;
     row.undoing = true;
-    offsite_restore_save(apply, &row);
+    apply_offsite_restore_save(apply, &row);
     return 0;
 }
 
@@ -464,22 +464,22 @@ int apply_offsite_restore(struct apply *apply, const struct change_offsite_resto
         break;
     case RESTORE_OP_REPORT:
     case RESTORE_OP_CLAIM:
-        return offsite_restore_progress(apply, change, err);
+        return apply_offsite_restore_progress(apply, change, err);
     }
     return 0;
 }
 
 /* --- other changes ---------------------------------------------------------------------------- */
 
-void offsite_restore_on_volume_removed(struct apply *apply, const char *volume)
+void apply_offsite_restore_on_volume_removed(struct apply *apply, const char *volume)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
-    if (offsite_restore_find_active(apply->store, OFFSITE_VOLUME, volume, &row))
+    cleanup_of(data_operation) struct data_operation row = {0};
+    if (data_operation_find_active(apply->store, OFFSITE_VOLUME, volume, &row))
         fail(apply, &row, canceled_by("the volume was removed"));
 }
 
 /* The volume was to be replaced as a whole, so nothing is gained by waiting for its node. */
-static void start_elsewhere(struct apply *apply, struct offsite_restore *row)
+static void start_elsewhere(struct apply *apply, struct data_operation *row)
 {
     cleanup_of(volume) struct volume volume = {0};
     struct err ignored;
@@ -490,64 +490,64 @@ static void start_elsewhere(struct apply *apply, struct offsite_restore *row)
     row->fresh = true;
     row->phase = RESTORE_FETCHING;
     row->node_id = row->percent = 0;
-    offsite_restore_save(apply, row);
+    apply_offsite_restore_save(apply, row);
 }
 
-void offsite_restores_on_node_lost(struct apply *apply, const struct node *node)
+void apply_offsite_restores_on_node_lost(struct apply *apply, const struct node *node)
 {
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     size_t n;
     const bool names_operation = store_level(apply->store) >= NAMED_OPERATION_LEVEL;
     store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++) {
-        cleanup_of(offsite_restore) struct offsite_restore row = {0};
+        cleanup_of(data_operation) struct data_operation row = {0};
         struct err why;
         err_set_reason(&why, ERR_UNAVAILABLE, REASON_VOLUME_UNAVAILABLE, node->name,
                        "node %s went down during the %s", node->name,
-                       names_operation ? offsite_restore_words(&rows[i]).noun : "restore");
+                       names_operation ? data_operation_words(&rows[i]).noun : "restore");
         /* It may just have failed with its group. */
         if (rows[i].origin != ORIGIN_BACKUP &&
             (rows[i].node_id == node->id || rows[i].from_node_id == node->id) &&
-            offsite_restore_find_active(apply->store, OFFSITE_VOLUME, rows[i].destination, &row) &&
-            (row.origin == ORIGIN_MOVE || !offsite_restore_data_is_incomplete(&row)))
+            data_operation_find_active(apply->store, OFFSITE_VOLUME, rows[i].destination, &row) &&
+            (row.origin == ORIGIN_MOVE || !data_operation_data_is_incomplete(&row)))
             fail(apply, &row, why);
     }
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
 }
 
-void offsite_restores_on_node_removed(struct apply *apply, const struct node *node)
+void apply_offsite_restores_on_node_removed(struct apply *apply, const struct node *node)
 {
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     size_t n;
-    offsite_restores_on_node_lost(apply, node);
+    apply_offsite_restores_on_node_lost(apply, node);
     store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++) {
-        struct offsite_restore *row = &rows[i];
-        if (row->node_id != node->id || !offsite_restore_is_active(row))
+        struct data_operation *row = &rows[i];
+        if (row->node_id != node->id || !data_operation_is_active(row))
             continue;
-        if (row->origin == ORIGIN_BACKUP && offsite_restore_data_is_incomplete(row) &&
+        if (row->origin == ORIGIN_BACKUP && data_operation_data_is_incomplete(row) &&
             !row->undoing && !*str_or_empty(row->entry))
             start_elsewhere(apply, row);
         else
             fail(apply, row, canceled_by("its node was removed"));
     }
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
 }
 
-void offsite_restores_on_deploy(struct apply *apply, const char *stack)
+void apply_offsite_restores_on_deploy(struct apply *apply, const char *stack)
 {
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     size_t n;
     store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++)
         if (rows[i].phase == RESTORE_HELD && str_equal(rows[i].stack, stack))
             release(apply, &rows[i]);
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
 }
 
 /* --- a node takes one on, and reports its progress -------------------------------------------- */
 
-void offsite_restore_save(struct apply *apply, struct offsite_restore *row)
+void apply_offsite_restore_save(struct apply *apply, struct data_operation *row)
 {
     row->updated_ms = apply->now_ms;
     row->diverged &= row->phase == RESTORE_HELD;
@@ -555,7 +555,7 @@ void offsite_restore_save(struct apply *apply, struct offsite_restore *row)
     apply_put(apply, TABLE_OFFSITE_RESTORE, row);
     if (row->kind != OFFSITE_VOLUME)
         return;
-    cleanup_free char *origin = offsite_restore_origin(row);
+    cleanup_free char *origin = data_operation_origin(row);
     cleanup_of(node) struct node node = {0};
     store_get(apply->store, TABLE_NODE, row->node_id, &node);
     if (row->phase == RESTORE_DONE && row->origin == ORIGIN_MOVE)
@@ -564,9 +564,9 @@ void offsite_restore_save(struct apply *apply, struct offsite_restore *row)
         apply_event(apply, "volume", row->destination, "restored from %s", origin);
     else if (row->phase == RESTORE_FAILED)
         apply_event_as(apply, EVENT_ERROR, "volume", row->destination, "was not %s: %.300s",
-                       offsite_restore_words(row).participle, str_or_empty(row->error));
-    if (!offsite_restore_is_active(row) && !row->fresh)
-        replication_begin_awaited(apply, row->destination);
+                       data_operation_words(row).participle, str_or_empty(row->error));
+    if (!data_operation_is_active(row) && !row->fresh)
+        apply_replication_begin_awaited(apply, row->destination);
 }
 
 /* --- claims ----------------------------------------------------------------------------------- */
@@ -592,13 +592,13 @@ static bool waits_for_data(struct store *store, const struct slot_data *data)
 /*
  * Otherwise the task would copy the slot's former data over what is restored, or report it lost.
  * A replica that waits for its lost data claims the new volumes itself, once all of them are
- * restored (node/task/storage/slot_data_gate.c). Until then they are empty, and it must not start.
+ * restored (node/task/storage/slot_gate.c). Until then they are empty, and it must not start.
  */
-static void settle_slot(struct apply *apply, const struct offsite_restore *row,
+static void settle_slot(struct apply *apply, const struct data_operation *row,
                         const struct node *node, int64_t generation)
 {
     cleanup_of(slot_data) struct slot_data data = {0};
-    if (offsite_restore_find_slot(apply->store, row->destination, &data) < 0 ||
+    if (data_operation_find_slot(apply->store, row->destination, &data) < 0 ||
         slot_copy_is(&data.current, node->name, generation) ||
         (!row->fresh && waits_for_data(apply->store, &data)))
         return;
@@ -609,11 +609,11 @@ static void settle_slot(struct apply *apply, const struct offsite_restore *row,
     apply_put(apply, TABLE_SLOT_DATA, &data);
 }
 
-static int claim(struct apply *apply, struct offsite_restore *row, const struct node *node,
+static int claim(struct apply *apply, struct data_operation *row, const struct node *node,
                  struct err *err)
 {
     cleanup_of(restore_place) struct restore_place place;
-    offsite_restore_place(apply->store, row, &place);
+    data_operation_place(apply->store, row, &place);
     if (row->phase == RESTORE_HELD || node->witness ||
         (place.node_id != node->id && !place.anywhere))
         return err_set(err, ERR_CONFLICT, "the restore of %.130s is not assigned to node %s",
@@ -625,22 +625,22 @@ static int claim(struct apply *apply, struct offsite_restore *row, const struct 
         settle_slot(apply, row, node, place.generation);
     else if (row->kind == OFFSITE_VOLUME)
         settle_volume(apply, row->destination, node);
-    row->fresh = offsite_restore_data_is_incomplete(row);
+    row->fresh = data_operation_data_is_incomplete(row);
     row->phase = RESTORE_FETCHING;
     row->node_id = node->id;
     row->percent = 0;
     free(row->storage);
     row->storage = steal(&place.storage);
-    offsite_restore_save(apply, row);
+    apply_offsite_restore_save(apply, row);
     return 0;
 }
 
 /* --- reports ---------------------------------------------------------------------------------- */
 
-static bool may_follow(const struct offsite_restore *row, const struct offsite_restore *next)
+static bool may_follow(const struct data_operation *row, const struct data_operation *next)
 {
     /* Its group decides when it goes on. */
-    if (row->origin == ORIGIN_MOVE || offsite_restore_awaits_rollback(row))
+    if (row->origin == ORIGIN_MOVE || data_operation_awaits_rollback(row))
         return !next->undoing && (next->phase == row->phase || next->phase == RESTORE_FAILED);
     switch (next->phase) {
     case RESTORE_FETCHING:
@@ -651,14 +651,14 @@ static bool may_follow(const struct offsite_restore *row, const struct offsite_r
     case RESTORE_DONE:
         return row->phase > RESTORE_FETCHING || row->kind != OFFSITE_VOLUME;
     case RESTORE_FAILED:
-        return row->undoing || !offsite_restore_data_is_incomplete(row);
+        return row->undoing || !data_operation_data_is_incomplete(row);
     case RESTORE_HELD:
         break;
     }
     return false;
 }
 
-void offsite_restore_keep_files(struct apply *apply, const struct offsite_restore *row)
+void apply_offsite_restore_keep_files(struct apply *apply, const struct data_operation *row)
 {
     cleanup_of(volume) struct volume volume = {0};
     if (row->kind != OFFSITE_VOLUME || *str_or_empty(row->entry) ||
@@ -670,7 +670,7 @@ void offsite_restore_keep_files(struct apply *apply, const struct offsite_restor
 }
 
 /* Only of a backup is it known whether it was made after the last deploy. */
-static void doubt_deployed_files(struct apply *apply, const struct offsite_restore *row)
+static void doubt_deployed_files(struct apply *apply, const struct data_operation *row)
 {
     cleanup_of(volume) struct volume volume = {0};
     cleanup_free char *name = offsite_item_volume(row->destination);
@@ -686,8 +686,8 @@ static void doubt_deployed_files(struct apply *apply, const struct offsite_resto
 
 static bool was_restored(struct store *store, const char *item, int64_t since_ms)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
-    cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, item);
+    cleanup_of(data_operation) struct data_operation row = {0};
+    cleanup_free char *name = data_operation_name(OFFSITE_VOLUME, item);
     return store_find(store, TABLE_OFFSITE_RESTORE, name, &row) == 0 && row.phase == RESTORE_DONE &&
            !*str_or_empty(row.entry) && row.updated_ms >= since_ms;
 }
@@ -696,7 +696,7 @@ static bool was_restored(struct store *store, const char *item, int64_t since_ms
 static void end_slot_loss(struct apply *apply, const char *item)
 {
     cleanup_of(slot_data) struct slot_data data = {0};
-    if (offsite_restore_find_slot(apply->store, item, &data) < 0 || data.lost_ms == 0)
+    if (data_operation_find_slot(apply->store, item, &data) < 0 || data.lost_ms == 0)
         return;
     for (size_t i = 0; i < data.previous.targets_n; i++) {
         cleanup_free char *volume =
@@ -715,10 +715,10 @@ static void set_text(char **field, const char *text)
     *field = str_printf("%.*s", OFFSITE_ERROR_MAX, str_or_empty(text));
 }
 
-static void replicate_again(struct apply *apply, struct offsite_restore *row)
+static void replicate_again(struct apply *apply, struct data_operation *row)
 {
     struct err why;
-    if (replication_resume(apply, row->destination, &why) == 0)
+    if (apply_replication_resume(apply, row->destination, &why) == 0)
         return;
     cleanup_free char *note = str_printf("%s%s%s", why.msg, *row->note ? "; " : "", row->note);
     set_text(&row->note, note);
@@ -726,7 +726,7 @@ static void replicate_again(struct apply *apply, struct offsite_restore *row)
     apply_event_as(apply, EVENT_WARNING, "volume", row->destination, "%s", why.msg);
 }
 
-static void tell_group(struct apply *apply, const struct offsite_restore *row)
+static void tell_group(struct apply *apply, const struct data_operation *row)
 {
     struct err why;
     if (row->phase != RESTORE_FAILED) {
@@ -738,8 +738,8 @@ static void tell_group(struct apply *apply, const struct offsite_restore *row)
     volume_move_fail(apply, row->group, &why);
 }
 
-static int report(struct apply *apply, struct offsite_restore *row,
-                  const struct offsite_restore *next, int64_t node_id, struct err *err)
+static int report(struct apply *apply, struct data_operation *row,
+                  const struct data_operation *next, int64_t node_id, struct err *err)
 {
     if (row->node_id != node_id || row->modified_index != next->modified_index ||
         volume_move_is_decided(apply, row))
@@ -753,7 +753,7 @@ static int report(struct apply *apply, struct offsite_restore *row,
             offsite_restore_phase_names[row->phase], offsite_restore_phase_names[next->phase]);
     if (next->phase == RESTORE_LOADING || next->phase == RESTORE_DONE) {
         doubt_deployed_files(apply, row);
-        offsite_restore_keep_files(apply, row);
+        apply_offsite_restore_keep_files(apply, row);
     }
     row->fresh |= next->phase == RESTORE_FETCHING && row->phase > RESTORE_FETCHING;
     row->undoing |= next->undoing;
@@ -767,7 +767,7 @@ static int report(struct apply *apply, struct offsite_restore *row,
     set_text(&row->reason, next->reason);
     set_text(&row->error, next->error);
     row->code = next->code;
-    offsite_restore_save(apply, row);
+    apply_offsite_restore_save(apply, row);
     if (row->origin == ORIGIN_MOVE)
         tell_group(apply, row);
     apply_data_rollback_advance(apply, row);
@@ -779,17 +779,17 @@ static int report(struct apply *apply, struct offsite_restore *row,
     return 0;
 }
 
-int offsite_restore_progress(struct apply *apply, const struct change_offsite_restore *change,
-                             struct err *err)
+int apply_offsite_restore_progress(struct apply *apply, const struct change_offsite_restore *change,
+                                   struct err *err)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     cleanup_of(node) struct node node = {0};
     if (change->restores_n != 1)
         return err_set(err, ERR_INVALID, "invalid progress report: expected exactly one restore");
     if (apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0 ||
         apply_get(apply, TABLE_OFFSITE_RESTORE, change->restores->id, &row, err) < 0)
         return err->code;
-    if (!offsite_restore_is_active(&row))
+    if (!data_operation_is_active(&row))
         return err_set(err, ERR_CONFLICT, "the restore of %.130s has ended",
                        str_or_empty(row.destination));
     return change->operation == RESTORE_OP_CLAIM

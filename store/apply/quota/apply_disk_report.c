@@ -33,7 +33,7 @@ int apply_disk_report(struct apply *apply, const struct change_disk_report *chan
     return 0;
 }
 
-void disk_report_on_node_removed(struct apply *apply, int64_t node_id)
+void apply_disk_report_on_node_removed(struct apply *apply, int64_t node_id)
 {
     cleanup_of(disk_report) struct disk_report row = {0};
     if (store_get(apply->store, TABLE_DISK_REPORT, node_id, &row) == 0)

@@ -9,6 +9,6 @@
 #include "store/apply/apply.h"
 
 /* Delete the report of node @node_id, so that its data no longer counts against any quota. */
-void disk_report_on_node_removed(struct apply *apply, int64_t node_id);
+void apply_disk_report_on_node_removed(struct apply *apply, int64_t node_id);
 
 #endif

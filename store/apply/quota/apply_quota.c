@@ -67,9 +67,9 @@ static int add_token_stacks(struct apply *apply, struct stack_quota *quota,
 {
     for (size_t i = 0; i < token->stacks_n; i++) {
         cleanup_of(quota_cover) struct quota_cover cover = {0};
-        if (quota_lists(quota, token->stacks[i]))
+        if (quota_scope_lists(quota, token->stacks[i]))
             continue;
-        quota_cover_get(apply->store, token->stacks[i], &cover);
+        quota_scope_cover_get(apply->store, token->stacks[i], &cover);
         if (!str_equal(cover.stack, token->stacks[i]))
             return err_set(
                 err, ERR_INVALID,
@@ -119,7 +119,7 @@ static int cover_token(struct apply *apply, struct stack_quota *quota, struct er
 
 static int cover_stack(struct apply *apply, struct stack_quota *quota, struct err *err)
 {
-    cleanup_free char *counts_as = quota_stack_of(apply->store, quota->name);
+    cleanup_free char *counts_as = quota_scope_stack_of(apply->store, quota->name);
     if (!name_is_valid(quota->name))
         return err_set(err, ERR_INVALID, "invalid stack name '%.80s'", quota->name);
     if (!str_equal(counts_as, quota->name))
@@ -134,11 +134,11 @@ static int cover_stack(struct apply *apply, struct stack_quota *quota, struct er
 static int find(struct apply *apply, enum quota_kind kind, const char *name,
                 struct stack_quota *ret_quota)
 {
-    cleanup_free char *title = quota_title(kind, name);
+    cleanup_free char *title = quota_scope_title(kind, name);
     return store_find(apply->store, TABLE_STACK_QUOTA, title, ret_quota);
 }
 
-int quota_follow_token(struct apply *apply, const struct token *token, struct err *err)
+int apply_quota_follow_token(struct apply *apply, const struct token *token, struct err *err)
 {
     cleanup_of(stack_quota) struct stack_quota quota = {0};
     if (find(apply, QUOTA_TOKEN, token->name, &quota) < 0)
@@ -239,7 +239,7 @@ static void grant(struct apply *apply, struct stack_quota *quota, int64_t node_i
     given.node_id = node_id;
     given.used_bytes = within(given.used_bytes, 0, INT64_C(1) << 50);
     /* Tasks that ran before the quota keep what they use, even if nothing is left. */
-    const int64_t least = had == 0 ? quota_memory_kept(given.used_bytes) : 0;
+    const int64_t least = had == 0 ? quota_division_memory_kept(given.used_bytes) : 0;
     given.memory_bytes = within(given.memory_bytes, least, had > left ? had : left);
     given.error = str_printf("%.*s", QUOTA_ERROR_MAX, str_or_empty(given.error));
     LIST_ADD(quota->grants) = given;

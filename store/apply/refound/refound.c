@@ -2,20 +2,20 @@
 #include "store/apply/refound/refound.h"
 
 #include "store/apply/apply.h"
-#include "store/apply/cluster/saved_node_labels.h"
+#include "store/apply/cluster/saved_labels.h"
 #include "store/apply/network/address.h"
 #include "store/apply/offsite/apply_offsite.h"
-#include "store/apply/refound/new_cluster_from_offsite.h"
-#include "store/apply/storage/apply_host_path.h"
-#include "store/apply/storage/apply_storage_had_data.h"
+#include "store/apply/refound/refounding.h"
+#include "store/apply/storage/host_paths.h"
+#include "store/apply/storage/storage_marks.h"
 #include "store/level.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
 
 #include "base/base.h"
 #include "store/apply/git/apply_git.h"
 #include "store/apply/state_check.h"
 #include "store/apply/storage/apply_replication.h"
-#include "store/secret/sealed_values.h"
+#include "store/secret/sealed_value.h"
 
 /* --- what goes -------------------------------------------------------------------------------- */
 
@@ -194,33 +194,33 @@ static void await_slots(struct apply *apply, bool forget_homes, int64_t saved_id
  * target has been added again. */
 static void drop_restores(struct apply *apply, bool forget_homes)
 {
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     size_t n;
     store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
-    for (struct offsite_restore *row = rows; n > 0 && row < rows + n; row++) {
-        if (forget_homes || !row->fresh || !offsite_restore_is_active(row) ||
+    for (struct data_operation *row = rows; n > 0 && row < rows + n; row++) {
+        if (forget_homes || !row->fresh || !data_operation_is_active(row) ||
             row->origin != ORIGIN_BACKUP || !offsite_item_is_slot(row->destination)) {
             apply_delete(apply, TABLE_OFFSITE_RESTORE, row->id);
             continue;
         }
         row->phase = RESTORE_FETCHING;
         row->node_id = row->percent = 0;
-        offsite_restore_save(apply, row);
+        apply_offsite_restore_save(apply, row);
     }
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
 }
 
 /* A volume whose data was still on its way from a target has held data, although no node says so.
  */
 static void await_unfinished_restores(struct apply *apply)
 {
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     size_t n;
     store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++) {
         cleanup_of(volume) struct volume volume = {0};
         if (rows[i].kind != OFFSITE_VOLUME || !rows[i].fresh ||
-            !offsite_restore_is_active(&rows[i]) ||
+            !data_operation_is_active(&rows[i]) ||
             store_find(apply->store, TABLE_VOLUME, rows[i].destination, &volume) < 0)
             continue;
         free(volume.home_name);
@@ -228,7 +228,7 @@ static void await_unfinished_restores(struct apply *apply)
         volume.home_node_id = 0;
         apply_put(apply, TABLE_VOLUME, &volume);
     }
-    record_free_list(&offsite_restore_type, rows, n);
+    record_free_list(&data_operation_type, rows, n);
 }
 
 /* --- all of it -------------------------------------------------------------------------------- */
@@ -289,7 +289,7 @@ static void refound_from_file(struct apply *apply, const struct refound *refound
         empty_secrets(apply, result);
     sites_refound(apply, &refound->site_key);
     unsettle_volumes(apply, nodes, n, refound, result);
-    replication_distrust_all(apply, refound->forget_homes);
+    apply_replication_distrust_all(apply, refound->forget_homes);
     host_paths_on_restore(apply, refound->forget_homes);
 }
 
@@ -319,7 +319,7 @@ static int refound_all(struct apply *apply, const struct refound *refound,
     store_list(apply->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     drop_requests(apply);
     drop_rows(apply, TABLE_OFFSITE_JOB);
-    offsite_targets_clear_ledgers(apply);
+    apply_offsite_targets_clear_ledgers(apply);
     drop_rows(apply, TABLE_DISK_REPORT);
     for (size_t i = 0; i < n; i++)
         storage_marks_assume(apply, &nodes[i], level_of(old.level));
@@ -330,7 +330,7 @@ static int refound_all(struct apply *apply, const struct refound *refound,
     apply_put(apply, TABLE_CLUSTER, &old);
     int rv = refound->offsite ? refound_offsite(apply, refound, &old, nodes, n, err) : 0;
     drop_tasks(apply, result);
-    git_sources_refound(apply);
+    apply_git_sources_refound(apply);
     result->git_sources = store_count(apply->store, TABLE_GIT_SOURCE);
     drop_tokens(apply, refound->offsite && refound->offsite->keep_tokens, result);
     result->certificates = store_count(apply->store, TABLE_CERTIFICATE);

@@ -22,10 +22,10 @@ struct err;
 
 /* The snapshot to restore one item from. */
 struct refound_backup {
-    char *path;                      /* offsite_path() */
-    char *version;                   /* of a changed file: the digest that it was deployed with */
-    bool has_newer;                  /* the user chose an earlier time than that of the newest */
-    struct offsite_restore snapshot; /* only the fields that describe it */
+    char *path;                     /* offsite_path() */
+    char *version;                  /* of a changed file: the digest that it was deployed with */
+    bool has_newer;                 /* the user chose an earlier time than that of the newest */
+    struct data_operation snapshot; /* only the fields that describe it */
 };
 
 struct refound_offsite {

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decides what happens to volumes, changed files, host paths and images when a cluster is restored
  * after all its nodes were lost. */
-#include "store/apply/refound/new_cluster_from_offsite.h"
+#include "store/apply/refound/refounding.h"
 
 #include "base/base.h"
-#include "store/apply/storage/apply_host_path.h"
-#include "store/apply/storage/apply_storage_had_data.h"
+#include "store/apply/storage/host_paths.h"
+#include "store/apply/storage/storage_marks.h"
+#include "store/offsite/data_operation.h"
 #include "store/offsite/offsite_images.h"
 #include "store/offsite/offsite_items.h"
-#include "store/offsite/offsite_restores.h"
 #include "store/offsite/restored_cluster.h"
 #include "store/replication/replication.h"
 #include "store/storage/storage.h"
@@ -248,9 +248,9 @@ static bool settle_slot_if_unused(const struct plan *p, const struct slot_data *
         const char *target = former->current.targets[i];
         cleanup_free char *name =
             slot_volume_name(former->stack, former->service, former->slot, 0, target);
-        cleanup_of(offsite_restore) struct offsite_restore planned = {0};
+        cleanup_of(data_operation) struct data_operation planned = {0};
         if (!slot_owner(p, name) &&
-            offsite_restore_find_active(p->store, OFFSITE_VOLUME, name, &planned))
+            data_operation_find_active(p->store, OFFSITE_VOLUME, name, &planned))
             LIST_ADD(copy.targets) = str_copy(target);
     }
     if (copy.targets_n == 0)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Updates the placement constraints that name nodes of the lost cluster during a restore. */
-#include "store/apply/refound/new_cluster_from_offsite.h"
+#include "store/apply/refound/refounding.h"
 
 #include "base/base.h"
 
@@ -56,7 +56,7 @@ const char *refounding_successor(const struct refounding *r, const char *old)
     return str_equal(old, r->renamed_from) ? r->renamed_to : NULL;
 }
 
-/* True when the label that @c asks for comes back with a node (saved_node_labels.h). */
+/* True when the label that @c asks for comes back with a node (saved_labels.h). */
 static bool label_returns(const struct refounding *r, const struct constraint *c)
 {
     for (size_t i = 0; i < r->nodes_n; i++) {

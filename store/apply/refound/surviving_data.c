@@ -2,11 +2,11 @@
 #include "store/apply/refound/surviving_data.h"
 
 #include "base/base.h"
-#include "store/apply/refound/new_cluster_from_offsite.h"
+#include "store/apply/refound/refounding.h"
 #include "store/apply/storage/apply_replication.h"
-#include "store/apply/storage/apply_storage_had_data.h"
+#include "store/apply/storage/storage_marks.h"
 #include "store/level.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
 #include "store/offsite/restored_cluster.h"
 #include "store/replication/replication.h"
 #include "store/replication/replication_check.h"
@@ -47,14 +47,14 @@ struct decision {
 /* --- the rule --------------------------------------------------------------------------------- */
 
 static bool find_restore(const struct decision *d, enum found_kind kind, const char *item,
-                         struct offsite_restore *ret)
+                         struct data_operation *ret)
 {
     cleanup_free char *name =
-        offsite_restore_name(kind == FOUND_FILE ? OFFSITE_FILE : OFFSITE_VOLUME, item);
+        data_operation_name(kind == FOUND_FILE ? OFFSITE_FILE : OFFSITE_VOLUME, item);
     return store_find(d->store, TABLE_OFFSITE_RESTORE, name, ret) == 0;
 }
 
-static bool has_missed(const struct candidate *c, const struct offsite_restore *row)
+static bool has_missed(const struct candidate *c, const struct data_operation *row)
 {
     return c->data->confirmed_ms != 0 && c->data->confirmed_ms < row->snapshot_ms;
 }
@@ -63,7 +63,7 @@ static bool has_missed(const struct candidate *c, const struct offsite_restore *
 static bool beats_backup(const struct decision *d, const struct candidate *c, const char *item,
                          bool is_expected)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     if (!find_restore(d, c->data->kind, item, &row))
         return is_expected || c->data->changed_ms >= d->state_ms;
     const bool trusts_disk = is_expected && c->data->kind == FOUND_VOLUME && !has_missed(c, &row);
@@ -83,7 +83,7 @@ static void consider(const struct decision *d, struct choice *choice, const stru
 /* Returns false if a user has to choose between @c and the backup. */
 static bool use(struct decision *d, const struct candidate *c, const char *item)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     const bool is_held = find_restore(d, c->data->kind, item, &row) && row.phase == RESTORE_HELD;
     name_list_add(&d->settled, item);
     row.diverged = is_held && has_missed(c, &row);
@@ -109,10 +109,10 @@ static bool use(struct decision *d, const struct candidate *c, const char *item)
 
 static bool has_global_user(const struct decision *d, struct volume *volume)
 {
-    const struct offsite_restore row = {.kind = OFFSITE_VOLUME, .destination = volume->name};
+    const struct data_operation row = {.kind = OFFSITE_VOLUME, .destination = volume->name};
     for (const struct service *s = d->services; s && s < d->services + d->services_n; s++)
         if (mode_is_global(s->spec.mode) &&
-            offsite_restore_is_mounted(&row, s->stack, s->name, 0, &s->spec))
+            data_operation_is_mounted(&row, s->stack, s->name, 0, &s->spec))
             return true;
     return false;
 }
@@ -154,12 +154,12 @@ static void settle_volume(struct decision *d, struct volume *volume, const struc
         volume->files_ms = former->files_ms;
     apply_put(d->apply, TABLE_VOLUME, volume);
     if (use(d, c, volume->name))
-        replication_resume(d->apply, volume->name, &ignored);
+        apply_replication_resume(d->apply, volume->name, &ignored);
 }
 
 static bool awaits_backup(const struct decision *d, const struct volume *volume)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     return find_restore(d, FOUND_VOLUME, volume->name, &row) && row.phase == RESTORE_HELD;
 }
 
@@ -171,7 +171,7 @@ static void decide_volume(struct decision *d, struct volume *volume, const struc
         if (c->data->kind == FOUND_FILE || !str_equal(c->data->name, volume->name))
             continue;
         cleanup_free char *own = joined(volume->name, '@', c->node->name);
-        cleanup_of(offsite_restore) struct offsite_restore row = {0};
+        cleanup_of(data_operation) struct data_operation row = {0};
         const bool is_home = str_equal(c->node->name, former->home_name);
         if (is_home && c->data->kind == FOUND_DIRECTORY && *str_or_empty(former->folder))
             place.best = c;
@@ -337,7 +337,7 @@ static void decide_slot(struct decision *d, const struct slot_data *former)
 static bool is_backed_up(const struct decision *d, const struct slot_data *slot)
 {
     for (size_t i = 0; i < slot->current.targets_n; i++) {
-        cleanup_of(offsite_restore) struct offsite_restore row = {0};
+        cleanup_of(data_operation) struct data_operation row = {0};
         cleanup_free char *item = item_of(slot, slot->current.targets[i]);
         if (!find_restore(d, FOUND_VOLUME, item, &row))
             return false;
@@ -429,7 +429,7 @@ static void decide_all(struct decision *d)
     }
 }
 
-static void rewrite_notes(struct decision *d, struct offsite_restore *state)
+static void rewrite_notes(struct decision *d, struct data_operation *state)
 {
     struct refounding r = {0};
     cleanup_buf struct buf outdated = BUF_INIT;
@@ -458,7 +458,7 @@ static void rewrite_notes(struct decision *d, struct offsite_restore *state)
 
 void surviving_data_decide(struct apply *apply)
 {
-    cleanup_of(offsite_restore) struct offsite_restore state = {0};
+    cleanup_of(data_operation) struct data_operation state = {0};
     if (restored_cluster_find(apply->store, &state) < 0 || !state.survey.begun)
         return;
     cleanup_free char *awaited = restored_cluster_awaited(apply->store, &state);
@@ -493,7 +493,7 @@ bool surviving_data_is_sought(const struct disk_survey *survey, int64_t level)
 
 bool surviving_data_ask(struct apply *apply)
 {
-    cleanup_of(offsite_restore) struct offsite_restore state = {0};
+    cleanup_of(data_operation) struct data_operation state = {0};
     if (restored_cluster_find(apply->store, &state) < 0 ||
         !surviving_data_is_sought(&state.survey, store_level(apply->store)))
         return false;
@@ -504,7 +504,7 @@ bool surviving_data_ask(struct apply *apply)
 
 int apply_data_found(struct apply *apply, const struct change_data_found *change, struct err *err)
 {
-    cleanup_of(offsite_restore) struct offsite_restore state = {0};
+    cleanup_of(data_operation) struct data_operation state = {0};
     cleanup_of(node) struct node node = {0};
     if (apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0)
         return err->code;

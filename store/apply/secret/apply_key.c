@@ -5,7 +5,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/text/plural.h"
-#include "store/secret/sealed_values.h"
+#include "store/secret/sealed_value.h"
 
 enum {
     KEY_SEALED_MAX = 4096, /* bytes of a sealed key */

@@ -9,7 +9,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
-#include "base/record/record_scan.h"
+#include "base/record/scan.h"
 #include "store/deploy/deploy_history.h"
 #include "store/network/route.h"
 #include "store/secret/age_key.h"
@@ -156,7 +156,7 @@ static bool is_kept(struct apply *apply, const struct content *content)
 {
     cleanup_of(content) struct content newest = {0};
     return content->generate > 0 &&
-           store_generated_secret(apply->store, content->base, &newest) == 0 &&
+           secret_lookup_generated(apply->store, content->base, &newest) == 0 &&
            newest.id == content->id;
 }
 
@@ -246,7 +246,7 @@ int store_newest_content(struct store *store, enum content_kind kind, const char
     return rv;
 }
 
-int store_generated_secret(struct store *store, const char *base, struct content *ret)
+int secret_lookup_generated(struct store *store, const char *base, struct content *ret)
 {
     struct apply apply = {.store = store};
     struct content *versions;
@@ -260,7 +260,7 @@ int store_generated_secret(struct store *store, const char *base, struct content
     return rv;
 }
 
-void store_age_keys(struct store *store, struct content **ret, size_t *ret_n)
+void secret_lookup_age_keys(struct store *store, struct content **ret, size_t *ret_n)
 {
     struct apply apply = {.store = store};
     contents_between(&apply, "secret " AGE_KEY_PREFIX, "secret " AGE_KEY_PREFIX "~", ret, ret_n);

@@ -10,7 +10,7 @@ enum {
     TEXT_MAX = 400, /* bytes of a cause or a detail */
 };
 
-int autoscale_validate(const struct spec *spec, const char *object, struct err *err)
+int apply_autoscale_validate(const struct spec *spec, const char *object, struct err *err)
 {
     if (autoscale_check(spec, err) < 0)
         return err_wrap(err, "%s: autoscale", object);
@@ -41,7 +41,8 @@ static void note_problem(const struct apply *apply, struct autoscale_state *stat
     state->problem = problem;
 }
 
-void autoscale_keep_count(const struct apply *apply, struct service *service, struct spec *spec)
+void apply_autoscale_keep_count(const struct apply *apply, struct service *service,
+                                struct spec *spec)
 {
     if (spec->autoscale.max == 0 || service->removed) {
         record_release(&autoscale_state_type, &service->autoscale);
@@ -55,8 +56,8 @@ void autoscale_keep_count(const struct apply *apply, struct service *service, st
         note_count(apply, service, spec->replicas, "min or max was changed");
 }
 
-int autoscale_set_manually(const struct apply *apply, struct service *service, int64_t replicas,
-                           struct err *err)
+int apply_autoscale_set_manually(const struct apply *apply, struct service *service,
+                                 int64_t replicas, struct err *err)
 {
     const struct autoscale *a = &service->spec.autoscale;
     if (autoscale_clamp(a, replicas) != replicas)
@@ -110,7 +111,7 @@ int apply_autoscale(struct apply *apply, const struct change_autoscale *change, 
         service.spec.replicas = change->to;
         service.updated_ms = apply->now_ms;
         stopped_slots_revise(&service, false);
-        sidecars_follow_count(apply, &service);
+        apply_sidecars_follow_count(apply, &service);
     }
     if (change->problem != service.autoscale.problem) {
         report_problem(apply, title, change);

@@ -141,7 +141,7 @@ static bool is_left_by_rollback(struct apply *apply, const struct service *servi
                                 const struct service *others, size_t n)
 {
     return !rollout_is_settled(service->rollout) ||
-           service_runs_once(service, &service->spec, others, n) ||
+           run_once_applies_to_service(service, &service->spec, others, n) ||
            !has_task_in(apply, service, TASK_RUNNING);
 }
 

@@ -257,12 +257,12 @@ static int move_task(struct apply *apply, struct task *task, const struct change
     if (change->node_id == task->node_id)
         return err_set(err, ERR_INVALID, "task %s is already on that node", title);
     if (task->move_group != 0 && task->live.phase == LIVE_NONE && change->node_id == 0) {
-        live_move_on_volumes_failed(apply, task->move_group, str_or_empty(change->reason));
+        apply_live_move_on_volumes_failed(apply, task->move_group, str_or_empty(change->reason));
         return 0;
     }
     if (task_moves_live(task))
         return err_set(err, ERR_CONFLICT, "task %s is already moving with its memory", title);
-    if (change->is_live && live_move_check(apply, &service, task, err) < 0)
+    if (change->is_live && apply_live_move_check(apply, &service, task, err) < 0)
         return err->code;
     if (change->node_id > 0) {
         cancel_failed_drain(apply, task, change->node_id);

@@ -9,7 +9,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/apply/task/revision_proof.h"
+#include "store/apply/task/evidence.h"
 #include "store/level.h"
 #include "store/spec/spec_change.h"
 #include "store/storage/write_rule.h"
@@ -77,7 +77,7 @@ int revision_spec(struct apply *apply, const struct service *service, int64_t re
 struct task_census {
     size_t wanted, held;
     size_t completed, serving; /* of the wanted ones */
-    bool any_lasted;           /* see revision_proof.h */
+    bool any_lasted;           /* see evidence.h */
     bool current_lasted;       /* the same, of the service's own revision */
     bool has_failed;           /* a task of that revision has */
 };

@@ -12,11 +12,11 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "store/apply/deploy/apply_rollback.h"
-#include "store/apply/network/apply_dns_claims.h"
+#include "store/apply/network/dns_claims.h"
 #include "store/apply/network/route_weights.h"
 #include "store/apply/service/apply_sidecars.h"
 #include "store/apply/service/deploy_hooks.h"
-#include "store/apply/task/revision_proof.h"
+#include "store/apply/task/evidence.h"
 #include "store/level.h"
 #include "store/network/egress.h"
 #include "store/network/route.h"
@@ -93,7 +93,7 @@ static int roll_back(struct apply *apply, struct service *service, int64_t revis
     char cause[64];
     cleanup_free char *title = service_title(service);
     spec.replicas = service->spec.replicas;
-    autoscale_keep_count(apply, service, &spec);
+    apply_autoscale_keep_count(apply, service, &spec);
     /* The revision's own count replaces the newer tasks too, but keeps those that still run it. */
     if (!renews || spec.restarts == service->spec.restarts)
         spec.restarts = service->spec.restarts + (renews && !spec_replaces(&service->spec, &spec));
@@ -155,7 +155,7 @@ int service_roll_back(struct apply *apply, struct service *service, int64_t revi
             rv = err_set_from(err, &why, why.code, "%s", why.msg);
     }
     if (rv == 0) /* the revision may have other limits for autoscaling */
-        sidecars_follow_count(apply, service);
+        apply_sidecars_follow_count(apply, service);
     if (rv == 0) {
         depends_on_rollback(apply, service);
         deploy_hooks_on_rollback(apply, service);

@@ -9,11 +9,11 @@
 #include "base/digest.h"
 #include "base/reason.h"
 #include "store/apply/deploy/recording.h"
-#include "store/apply/reserved_names.h"
+#include "store/apply/kept_names.h"
 #include "store/apply/storage/heir.h"
 #include "store/level.h"
 #include "store/network/host_ports.h"
-#include "store/resource_owner.h"
+#include "store/owner.h"
 
 char *service_title(const struct service *service)
 {
@@ -243,8 +243,8 @@ static int scale(struct apply *apply, struct service *service, int64_t replicas,
         return err_set(err, ERR_INVALID,
                        "service %s: invalid replica count %" PRId64 ": expected 0 to %d", title,
                        replicas, REPLICAS_MAX);
-    if (sidecar_check_scale(service, replicas, err) < 0 ||
-        autoscale_set_manually(apply, service, replicas, err) < 0)
+    if (apply_sidecars_check_scale(service, replicas, err) < 0 ||
+        apply_autoscale_set_manually(apply, service, replicas, err) < 0)
         return err->code;
     apply->made = service->id;
     if (service->spec.replicas == replicas)
@@ -254,7 +254,7 @@ static int scale(struct apply *apply, struct service *service, int64_t replicas,
     service->spec.replicas = replicas;
     service->updated_ms = apply->now_ms;
     service_put_state(apply, service);
-    sidecars_follow_count(apply, service);
+    apply_sidecars_follow_count(apply, service);
     return 0;
 }
 

@@ -9,8 +9,8 @@
 
 #include <sys/param.h>
 
-void sidecar_follow_count(struct apply *apply, struct service *sidecar,
-                          const struct service *partner)
+void apply_sidecars_follow_one(struct apply *apply, struct service *sidecar,
+                               const struct service *partner)
 {
     if (sidecar->spec.replicas == partner->spec.replicas)
         return;
@@ -23,15 +23,15 @@ void sidecar_follow_count(struct apply *apply, struct service *sidecar,
     apply_put(apply, TABLE_SERVICE, sidecar);
 }
 
-void sidecars_follow_count(struct apply *apply, const struct service *partner)
+void apply_sidecars_follow_count(struct apply *apply, const struct service *partner)
 {
     struct sidecars sidecars = sidecars_of(apply->store, partner);
     for (size_t i = 0; i < sidecars.n; i++)
-        sidecar_follow_count(apply, &sidecars.items[i], partner);
+        apply_sidecars_follow_one(apply, &sidecars.items[i], partner);
     sidecars_release(&sidecars);
 }
 
-int sidecar_check_scale(const struct service *service, int64_t replicas, struct err *err)
+int apply_sidecars_check_scale(const struct service *service, int64_t replicas, struct err *err)
 {
     if (!service->spec.sidecar || replicas == service->spec.replicas)
         return 0;

@@ -9,14 +9,14 @@
  * Give @sidecar the replica count of @partner, the service that it is part of. If the count
  * changes, this writes the row of @sidecar and an event.
  */
-void sidecar_follow_count(struct apply *apply, struct service *sidecar,
-                          const struct service *partner);
+void apply_sidecars_follow_one(struct apply *apply, struct service *sidecar,
+                               const struct service *partner);
 
 /* Give every sidecar of @partner the replica count of @partner. */
-void sidecars_follow_count(struct apply *apply, const struct service *partner);
+void apply_sidecars_follow_count(struct apply *apply, const struct service *partner);
 
 /* Fail with ERR_INVALID if @service is a sidecar and @replicas differs from its current count. */
-int sidecar_check_scale(const struct service *service, int64_t replicas, struct err *err);
+int apply_sidecars_check_scale(const struct service *service, int64_t replicas, struct err *err);
 
 /* What a deploy is about to do to a service that may have sidecars. Everything is borrowed. */
 struct pod_update {

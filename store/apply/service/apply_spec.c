@@ -10,7 +10,7 @@
 #include "store/network/route.h"
 #include "store/network/service_names.h"
 #include "store/secret/secret_variable.h"
-#include "store/spec/health_check.h"
+#include "store/spec/health_checks.h"
 #include "store/spec/lifecycle.h"
 #include "store/spec/options.h"
 
@@ -336,7 +336,7 @@ int spec_validate(const struct spec *spec, const char *object, struct err *err)
         if (rv < 0)
             return rv;
     }
-    if (autoscale_validate(spec, object, err) < 0 || stateful_validate(spec, object, err) < 0)
+    if (apply_autoscale_validate(spec, object, err) < 0 || stateful_validate(spec, object, err) < 0)
         return err->code;
     if (routes_validate(spec, object, err) < 0 || auto_update_validate(spec, object, err) < 0 ||
         backup_spec_validate(spec, object, err) < 0)

@@ -14,17 +14,17 @@
 #include "store/apply/deploy/apply_rollback.h"
 #include "store/apply/deploy/recording.h"
 #include "store/apply/git/apply_git.h"
-#include "store/apply/network/apply_dns_claims.h"
+#include "store/apply/kept_names.h"
+#include "store/apply/network/dns_claims.h"
 #include "store/apply/network/route_weights.h"
 #include "store/apply/offsite/apply_offsite.h"
-#include "store/apply/reserved_names.h"
 #include "store/apply/service/apply_sidecars.h"
 #include "store/apply/service/deploy_hooks.h"
 #include "store/apply/storage/apply_replication.h"
-#include "store/apply/storage/apply_storage_had_data.h"
 #include "store/apply/storage/heir.h"
+#include "store/apply/storage/storage_marks.h"
 #include "store/apply/storage/volume_remounts.h"
-#include "store/apply/task/revision_proof.h"
+#include "store/apply/task/evidence.h"
 #include "store/level.h"
 #include "store/network/dns_claim.h"
 #include "store/network/egress.h"
@@ -442,14 +442,14 @@ static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
     } else if (deploy->change->rollback.on) {
         struct spec spec = given->spec; /* borrowed */
         const struct service *partner = find_partner(deploy, &spec);
-        autoscale_keep_count(deploy->apply, service, &spec);
+        apply_autoscale_keep_count(deploy->apply, service, &spec);
         spec.replicas = partner ? partner->spec.replicas : spec.replicas;
         restore_service(deploy, service, &spec);
     } else {
         bool renews = may_renew && slot_data_exists(deploy->apply, service);
         struct spec spec = given->spec; /* borrowed */
         const struct service *partner = find_partner(deploy, &spec);
-        autoscale_keep_count(deploy->apply, service, &spec);
+        apply_autoscale_keep_count(deploy->apply, service, &spec);
         /* The service may have turned out to be a worker since the deploy was checked. */
         if (store_level(deploy->apply->store) >= KEPT_RESTARTS_LEVEL)
             lifecycle_keep_restarts(service, &spec);
@@ -530,7 +530,7 @@ static void scale_other_sidecars(struct deploy *deploy)
         struct service *service = &deploy->services[i];
         const struct service *partner = find_partner(deploy, &service->spec);
         if (partner && sidecar_is_of(service, partner))
-            sidecar_follow_count(deploy->apply, service, partner);
+            apply_sidecars_follow_one(deploy->apply, service, partner);
     }
 }
 
@@ -604,7 +604,7 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
     if (rv == 0)
         rv = deploy_stack(&deploy, err);
     if (rv == 0 && !change->rollback.on)
-        rv = git_on_deploy(apply, change, err);
+        rv = apply_git_on_deploy(apply, change, err);
     if (rv == 0 && !change->rollback.on)
         kept_names_on_deploy(apply, change);
     if (rv == 0)
@@ -615,11 +615,11 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
         dns_claims_on_deploy(apply, &deploy.stack, deploy.services, deploy.services_n,
                              change->by_tenant);
     if (rv == 0)
-        rv = replication_deploy(apply, change, deploy.stack.id, first_new_id, err);
+        rv = apply_replication_deploy(apply, change, deploy.stack.id, first_new_id, err);
     if (rv == 0)
         rv = web_ports_check(apply, web_ports, err);
     if (rv == 0 && !change->rollback.on)
-        offsite_restores_on_deploy(apply, change->name);
+        apply_offsite_restores_on_deploy(apply, change->name);
     if (rv == 0)
         recording_end(apply, &recording, change);
     record_free_list(&service_type, deploy.services, deploy.services_n);

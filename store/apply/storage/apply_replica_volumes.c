@@ -4,8 +4,8 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/storage/locate_task_data.h"
-#include "store/storage/per_replica_volumes.h"
+#include "store/storage/datasets.h"
+#include "store/storage/per_replica.h"
 
 enum {
     TARGET_BYTES_MAX = 4096,

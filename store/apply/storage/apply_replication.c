@@ -3,15 +3,15 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/apply/storage/apply_storage_had_data.h"
+#include "store/apply/storage/storage_marks.h"
 #include "store/level.h"
 #include "store/replication/replication_check.h"
 #include "store/storage/volume_operation.h"
 
 #define MIN_SIZE_MAX ((int64_t)1 << 50) /* the limit of DRBD */
 
-int replication_set_default(struct apply *apply, struct cluster *cluster, int64_t copies,
-                            struct err *err)
+int apply_replication_set_default(struct apply *apply, struct cluster *cluster, int64_t copies,
+                                  struct err *err)
 {
     if (copies < 0 || copies > REPLICATION_COPIES)
         return err_set(err, ERR_INVALID, "copies must be 1 or 2");
@@ -29,7 +29,7 @@ int replication_set_default(struct apply *apply, struct cluster *cluster, int64_
 
 static bool must_wait(struct apply *apply, const struct volume *volume)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     return volume_operation_find(apply->store, volume->name, &row) &&
            (row.fresh ||
             (store_level(apply->store) >= REPLICATION_AHEAD_LEVEL && volume->home_node_id != 0));
@@ -47,7 +47,7 @@ static void settle(struct apply *apply, struct volume *volume)
         replication_begin(volume, minor, apply->now_ms);
 }
 
-int replication_resume(struct apply *apply, const char *name, struct err *err)
+int apply_replication_resume(struct apply *apply, const char *name, struct err *err)
 {
     cleanup_of(volume) struct volume volume = {0};
     if (store_find(apply->store, TABLE_VOLUME, name, &volume) < 0 ||
@@ -61,7 +61,7 @@ int replication_resume(struct apply *apply, const char *name, struct err *err)
     return rv < 0 ? err_wrap(err, "it now has only one copy") : 0;
 }
 
-void replication_begin_awaited(struct apply *apply, const char *name)
+void apply_replication_begin_awaited(struct apply *apply, const char *name)
 {
     cleanup_of(volume) struct volume volume = {0};
     if (store_level(apply->store) < REPLICATION_AHEAD_LEVEL ||
@@ -82,7 +82,7 @@ static int64_t default_copies(struct apply *apply)
 }
 
 /* The default applies to a new volume that can have copies. It is never a reason to refuse a
- * deploy: node/plan/volume_copies_check.h warns instead. An existing volume changes only if the
+ * deploy: node/plan/copies_check.h warns instead. An existing volume changes only if the
  * file says so, so that a forgotten override file does not cost it a copy. */
 static int64_t copies_for(struct apply *apply, const struct volume *volume, int64_t given,
                           bool is_new)
@@ -161,8 +161,8 @@ static int check_mounts(struct apply *apply, const struct spec *spec, struct err
     return 0;
 }
 
-int replication_deploy(struct apply *apply, const struct change_stack_deploy *change,
-                       int64_t stack_id, int64_t first_new_id, struct err *err)
+int apply_replication_deploy(struct apply *apply, const struct change_stack_deploy *change,
+                             int64_t stack_id, int64_t first_new_id, struct err *err)
 {
     int rv = 0;
     if (store_level(apply->store) < REPLICATION_LEVEL)
@@ -195,7 +195,8 @@ static void clear_handover_errors(struct apply *apply, int64_t home_node_id)
     record_free_list(&volume_type, volumes, n);
 }
 
-int replication_move(struct apply *apply, struct volume *volume, int64_t node_id, struct err *err)
+int apply_replication_move(struct apply *apply, struct volume *volume, int64_t node_id,
+                           struct err *err)
 {
     cleanup_of(node) struct node node = {0};
     struct replication *r = &volume->replication;
@@ -221,10 +222,10 @@ int replication_move(struct apply *apply, struct volume *volume, int64_t node_id
     return 0;
 }
 
-int replication_cancel(struct apply *apply, const char *name, struct err *err)
+int apply_replication_cancel(struct apply *apply, const char *name, struct err *err)
 {
     cleanup_of(volume) struct volume volume = {0};
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     struct replication *r = &volume.replication;
     if (store_find(apply->store, TABLE_VOLUME, name, &volume) < 0 ||
         !volume_conversion_get(apply->store, &volume, &row))
@@ -245,7 +246,7 @@ int replication_cancel(struct apply *apply, const char *name, struct err *err)
     return 0;
 }
 
-bool replication_remove(struct apply *apply, struct volume *volume)
+bool apply_replication_remove(struct apply *apply, struct volume *volume)
 {
     struct replication *r = &volume->replication;
     if (volume->home_node_id == 0) {
@@ -259,7 +260,7 @@ bool replication_remove(struct apply *apply, struct volume *volume)
     return true;
 }
 
-void replication_distrust_all(struct apply *apply, bool forget)
+void apply_replication_distrust_all(struct apply *apply, bool forget)
 {
     struct volume *volumes;
     size_t n;

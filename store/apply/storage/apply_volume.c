@@ -7,10 +7,10 @@
 #include "base/reason.h"
 #include "store/apply/offsite/apply_offsite.h"
 #include "store/apply/storage/apply_replication.h"
-#include "store/apply/storage/apply_storage_had_data.h"
+#include "store/apply/storage/storage_marks.h"
 #include "store/level.h"
+#include "store/owner.h"
 #include "store/replication/replication.h"
-#include "store/resource_owner.h"
 #include "store/spec/options.h"
 #include "store/storage/storage.h"
 #include "store/storage/volume_operation.h"
@@ -45,7 +45,7 @@ int volume_given_check(struct apply *apply, const struct deploy_volume *given, s
     const char *folder = str_or_empty(given->folder);
     if (*str_or_empty(given->files) && !fileset_is_digest(given->files))
         return err_set(err, ERR_INVALID, "volume %s: its files have no digest", given->name);
-    if (offsite_schedule_check(given->backup, err) < 0)
+    if (apply_offsite_schedule_check(given->backup, err) < 0)
         return err_wrap(err, "volume %s", given->name);
     if (!*folder)
         return 0;
@@ -247,8 +247,8 @@ int apply_volume_remove(struct apply *apply, const struct change_volume_remove *
                               service && volume_is_replicated(&volume)
                                   ? ": remove that service first, since the volume has two copies"
                                   : "");
-    offsite_restore_on_volume_removed(apply, volume.name);
-    if (replication_remove(apply, &volume))
+    apply_offsite_restore_on_volume_removed(apply, volume.name);
+    if (apply_replication_remove(apply, &volume))
         return 0;
     storage_marks_leave_home(apply, &volume);
     storage_marks_delete(apply, volume.name);
@@ -292,7 +292,7 @@ int apply_volume_home(struct apply *apply, const struct change_volume_home *chan
         return err->code;
     if (store_find(apply->store, TABLE_VOLUME, str_or_empty(change->name), &volume) == 0 &&
         volume_is_replicated(&volume))
-        return replication_move(apply, &volume, change->to_node_id, err);
+        return apply_replication_move(apply, &volume, change->to_node_id, err);
     record_release(&volume_type, &volume);
     if (find_volume(apply, change->name, change->from_node_id, &volume, err) < 0)
         return err->code;

@@ -4,11 +4,11 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/apply/storage/apply_storage_had_data.h"
+#include "store/apply/storage/storage_marks.h"
 #include "store/apply/task/apply_live_move.h"
 #include "store/level.h"
 #include "store/node/node_fit.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
 #include "store/replication/replication.h"
 #include "store/storage/file_volume.h"
 #include "store/storage/host_path.h"
@@ -24,15 +24,15 @@ enum {
 
 static void list_group(struct apply *apply, int64_t group, struct change_offsite_restore *ret)
 {
-    struct offsite_restore *rows;
+    struct data_operation *rows;
     size_t n;
     store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     *ret = (struct change_offsite_restore){0};
     for (size_t i = 0; i < n; i++)
-        if (rows[i].origin == ORIGIN_MOVE && offsite_restore_is_active(&rows[i]) &&
+        if (rows[i].origin == ORIGIN_MOVE && data_operation_is_active(&rows[i]) &&
             rows[i].group == group)
-            record_copy(&offsite_restore_type, &rows[i], &LIST_ADD(ret->restores));
-    record_free_list(&offsite_restore_type, rows, n);
+            record_copy(&data_operation_type, &rows[i], &LIST_ADD(ret->restores));
+    record_free_list(&data_operation_type, rows, n);
 }
 
 static int check_no_container(struct apply *apply, const char *volume, struct err *err)
@@ -155,14 +155,14 @@ void volume_move_fail(struct apply *apply, int64_t group, const struct err *why)
     cleanup_of(change_offsite_restore) struct change_offsite_restore moves;
     list_group(apply, group, &moves);
     for (size_t i = 0; i < moves.restores_n; i++) {
-        offsite_restore_set_error(&moves.restores[i], why);
+        data_operation_set_error(&moves.restores[i], why);
         moves.restores[i].phase = RESTORE_FAILED;
-        offsite_restore_save(apply, &moves.restores[i]);
+        apply_offsite_restore_save(apply, &moves.restores[i]);
     }
-    live_move_on_volumes_failed(apply, group, why->msg);
+    apply_live_move_on_volumes_failed(apply, group, why->msg);
 }
 
-static void end_moving_tasks(struct apply *apply, const struct offsite_restore *row)
+static void end_moving_tasks(struct apply *apply, const struct data_operation *row)
 {
     cleanup_of(moving_services) struct moving_services moving;
     struct task *tasks;
@@ -175,7 +175,7 @@ static void end_moving_tasks(struct apply *apply, const struct offsite_restore *
         cleanup_of(spec) struct spec spec = {0};
         /* It may have an older revision than its service. */
         bool moves = store_task_spec(apply->store, t, &spec) == 0 && !mode_is_global(spec.mode) &&
-                     offsite_restore_is_mounted(row, t->stack, t->service, t->slot, &spec);
+                     data_operation_is_mounted(row, t->stack, t->service, t->slot, &spec);
         for (size_t k = 0; k < moving.list_n; k++)
             moves |= moving.list[k].id == t->service_id;
         if (moves && !task_is_terminal(t->state))
@@ -189,7 +189,7 @@ static void end_moving_tasks(struct apply *apply, const struct offsite_restore *
 
 /* On its new node it is an ordinary volume, so no directory of a user is written to there. */
 static void leave_users_directory(struct apply *apply, struct volume *volume,
-                                  struct offsite_restore *row)
+                                  struct data_operation *row)
 {
     cleanup_of(node) struct node home = {0};
     cleanup_free char *path = users_path_of(apply->store, volume);
@@ -201,7 +201,7 @@ static void leave_users_directory(struct apply *apply, struct volume *volume,
     free(steal(&volume->folder));
 }
 
-static void arrive(struct apply *apply, struct offsite_restore *row)
+static void arrive(struct apply *apply, struct data_operation *row)
 {
     cleanup_of(volume) struct volume volume = {0};
     /* A live move arrives even if the old home, or the volume with it, was removed meanwhile. */
@@ -213,9 +213,9 @@ static void arrive(struct apply *apply, struct offsite_restore *row)
         free(steal(&volume.home_name));
         apply_put(apply, TABLE_VOLUME, &volume);
     }
-    offsite_restore_keep_files(apply, row);
+    apply_offsite_restore_keep_files(apply, row);
     row->phase = RESTORE_DONE;
-    offsite_restore_save(apply, row);
+    apply_offsite_restore_save(apply, row);
     end_moving_tasks(apply, row);
 }
 
@@ -252,7 +252,7 @@ static bool would_restart(struct store *store, const struct service *service, in
 
 /* The scheduler was asked before the move began, but a service or the node may have changed since.
  * A live move has a task on the new node, which the scheduler keeps checking. */
-static int check_placement(struct store *store, const struct offsite_restore *row, struct err *err)
+static int check_placement(struct store *store, const struct data_operation *row, struct err *err)
 {
     cleanup_of(moving_services) struct moving_services moving = {0};
     cleanup_of(node) struct node to = {0};
@@ -277,7 +277,7 @@ static int check_moves(struct apply *apply, const struct change_offsite_restore 
                        struct err *err)
 {
     for (size_t i = 0; i < moves->restores_n; i++) {
-        const struct offsite_restore *row = &moves->restores[i];
+        const struct data_operation *row = &moves->restores[i];
         cleanup_of(volume) struct volume volume = {0};
         if (row->percent < 100)
             return err_set(err, ERR_BUSY, "volume %.100s is being copied", row->destination);
@@ -317,7 +317,7 @@ void volume_move_go_on(struct apply *apply, int64_t group)
     cleanup_of(change_offsite_restore) struct change_offsite_restore moves;
     list_group(apply, group, &moves);
     for (size_t i = 0; i < moves.restores_n; i++) {
-        struct offsite_restore *row = &moves.restores[i];
+        struct data_operation *row = &moves.restores[i];
         cleanup_of(node) struct node to = {0};
         struct err why;
         /* Only the row of a live move outlasts its node. */
@@ -330,7 +330,7 @@ void volume_move_go_on(struct apply *apply, int64_t group)
         } else {
             row->phase = RESTORE_EXCHANGING;
             row->percent = 0;
-            offsite_restore_save(apply, row);
+            apply_offsite_restore_save(apply, row);
         }
     }
 }
@@ -347,7 +347,7 @@ void volume_move_advance(struct apply *apply, int64_t group)
         volume_move_go_on(apply, group);
 }
 
-bool volume_move_is_decided(struct apply *apply, const struct offsite_restore *row)
+bool volume_move_is_decided(struct apply *apply, const struct data_operation *row)
 {
     cleanup_of(task) struct task task = {0};
     return row->live_task != 0 && store_get(apply->store, TABLE_TASK, row->live_task, &task) == 0 &&
@@ -384,12 +384,12 @@ static void add_siblings(struct apply *apply, const char *name, struct change_vo
 }
 
 /* @row is a template, which this completes. */
-static int begin_move(struct apply *apply, struct offsite_restore row, const struct node *to,
+static int begin_move(struct apply *apply, struct data_operation row, const struct node *to,
                       bool is_foreseen, struct err *err)
 {
     cleanup_of(volume) struct volume volume = {0};
-    cleanup_of(offsite_restore) struct offsite_restore old = {0};
-    cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, row.destination);
+    cleanup_of(data_operation) struct data_operation old = {0};
+    cleanup_free char *name = data_operation_name(OFFSITE_VOLUME, row.destination);
     if (volume_operation_check_none(apply->store, row.destination, err) < 0 ||
         get_movable(apply, row.destination, &volume, err) < 0)
         return row.came_along ? err_wrap(err, "another volume of the same services must move too")
@@ -406,7 +406,7 @@ static int begin_move(struct apply *apply, struct offsite_restore row, const str
     if (is_foreseen)
         arrive(apply, &row);
     else
-        offsite_restore_save(apply, &row);
+        apply_offsite_restore_save(apply, &row);
     return 0;
 }
 
@@ -430,15 +430,15 @@ static int begin_group(struct apply *apply, const struct change_volume_move *cha
     if (change->volumes_n > VOLUME_MOVE_MAX || all.volumes_n > VOLUME_MOVE_MAX)
         return err_set(err, ERR_TOOBIG, "too many volumes for one move (limit %d)",
                        VOLUME_MOVE_MAX);
-    offsite_restores_forget_ended(apply);
-    struct offsite_restore row = {.kind = OFFSITE_VOLUME,
-                                  .origin = ORIGIN_MOVE,
-                                  .phase = RESTORE_FETCHING,
-                                  .group = apply_next_id(apply),
-                                  .node_id = to.id,
-                                  .live_task = live_task,
-                                  .needs_empty = !change->force,
-                                  .created_ms = apply->now_ms};
+    apply_offsite_restores_forget_ended(apply);
+    struct data_operation row = {.kind = OFFSITE_VOLUME,
+                                 .origin = ORIGIN_MOVE,
+                                 .phase = RESTORE_FETCHING,
+                                 .group = apply_next_id(apply),
+                                 .node_id = to.id,
+                                 .live_task = live_task,
+                                 .needs_empty = !change->force,
+                                 .created_ms = apply->now_ms};
     for (size_t i = 0; i < all.volumes_n; i++) {
         row.destination = all.volumes[i];
         row.came_along = i >= named;

@@ -135,7 +135,7 @@ int apply_job_start(struct apply *apply, const struct change_job_start *change, 
         return err->code;
     struct change_job_start checked = *change; /* borrows */
     cleanup_free char *why = NULL;
-    if (!change->skip && quota_refuses_run(apply, &service, &why)) {
+    if (!change->skip && apply_quota_refuses_run(apply, &service, &why)) {
         if (change->scheduled_ms == 0)
             return err_set_reason(err, ERR_DENIED, REASON_QUOTA_EXCEEDED, service.stack,
                                   "%s; wait for a run to end", why);

@@ -80,8 +80,8 @@ static void end_task(struct apply *apply, const struct task *task, const char *r
     apply_task_end(apply, &end, &(struct err){0});
 }
 
-int live_move_check(struct apply *apply, const struct service *service, const struct task *task,
-                    struct err *err)
+int apply_live_move_check(struct apply *apply, const struct service *service,
+                          const struct task *task, struct err *err)
 {
     cleanup_free char *title = task_title(task);
     struct service *all;
@@ -172,7 +172,7 @@ static void hand_over(struct apply *apply, struct pair_of_tasks *tasks, const ch
         volume_move_go_on(apply, group);
 }
 
-void live_move_settle(struct apply *apply, int64_t task_id, const char *reason)
+void apply_live_move_settle(struct apply *apply, int64_t task_id, const char *reason)
 {
     cleanup_tasks struct pair_of_tasks tasks = {0};
     if (!get_tasks(apply, task_id, &tasks))
@@ -191,7 +191,7 @@ void live_move_settle(struct apply *apply, int64_t task_id, const char *reason)
     }
 }
 
-void live_move_on_volumes_failed(struct apply *apply, int64_t group, const char *error)
+void apply_live_move_on_volumes_failed(struct apply *apply, int64_t group, const char *error)
 {
     cleanup_tasks struct pair_of_tasks tasks = {0};
     get_tasks_of_group(apply, group, &tasks);
@@ -199,7 +199,8 @@ void live_move_on_volumes_failed(struct apply *apply, int64_t group, const char 
         give_up(apply, &tasks, error);
 }
 
-int64_t live_move_group_to(struct apply *apply, const struct service *service, int64_t node_id)
+int64_t apply_live_move_group_to(struct apply *apply, const struct service *service,
+                                 int64_t node_id)
 {
     struct task *tasks;
     size_t n;

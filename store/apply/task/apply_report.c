@@ -14,8 +14,8 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "store/apply/storage/apply_host_path.h"
-#include "store/apply/task/revision_proof.h"
+#include "store/apply/storage/host_paths.h"
+#include "store/apply/task/evidence.h"
 #include "store/level.h"
 
 enum {
@@ -184,7 +184,7 @@ static void observe(struct apply *apply, const struct node *node,
         apply_put(apply, TABLE_TASK, &task);
         report_event(apply, node, &before, &task);
         if (task.state == TASK_RUNNING && before.state != TASK_RUNNING)
-            homes_on_task_started(apply, &task, node);
+            host_paths_on_task_started(apply, &task, node);
         report_problem(apply, &before.problem, &task);
         if (task.ready && task.desired == DESIRED_RUN)
             docker_run_on_ready(apply, &task);

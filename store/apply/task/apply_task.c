@@ -3,9 +3,9 @@
 #include "store/apply/apply.h"
 #include "store/apply/network/address.h"
 #include "store/apply/network/address6.h"
-#include "store/apply/storage/apply_host_path.h"
+#include "store/apply/storage/host_paths.h"
 #include "store/apply/task/apply_live_move.h"
-#include "store/apply/task/revision_proof.h"
+#include "store/apply/task/evidence.h"
 
 #include "base/base.h"
 #include "base/reason.h"
@@ -226,7 +226,8 @@ static char *ports_of_slot(struct apply *apply, int64_t service_id, int64_t slot
 static int place(struct apply *apply, const struct service *service, const struct node *node,
                  const struct change_task_create *change, struct err *err)
 {
-    const int64_t move_group = change->hold ? live_move_group_to(apply, service, node->id) : 0;
+    const int64_t move_group =
+        change->hold ? apply_live_move_group_to(apply, service, node->id) : 0;
     if (!mode_is_global(service->spec.mode) && move_group == 0) {
         int rv = settle_volumes(apply, service, node, change->slot, err);
         if (rv < 0)
@@ -330,7 +331,7 @@ int apply_task_end(struct apply *apply, const struct change_task_end *change, st
     if (change->unless_working && task_may_be_working(&task))
         return err_set(err, ERR_CONFLICT, "the task is starting");
     if (task_moves_live(&task)) {
-        live_move_settle(apply, task.id, str_or_empty(change->reason));
+        apply_live_move_settle(apply, task.id, str_or_empty(change->reason));
         record_release(&task_type, &task);
         check(store_get(apply->store, TABLE_TASK, change->task_id, &task) == 0);
     }
@@ -352,7 +353,7 @@ int apply_task_end(struct apply *apply, const struct change_task_end *change, st
 void task_delete(struct apply *apply, const struct task *task)
 {
     if (task_moves_live(task))
-        live_move_settle(apply, task->id, "it was lost with its node");
+        apply_live_move_settle(apply, task->id, "it was lost with its node");
     evidence_note(apply, task, apply_clock_ms(apply));
     addresses_return(apply->store, task->addresses, task->addresses_n, task->id);
     apply_delete(apply, TABLE_TASK, task->id);

@@ -2,7 +2,7 @@
 /* What a healthy cluster comes to when it is left alone. */
 #include "sim.h"
 
-#include "cluster/bus/link_latency.h"
+#include "cluster/bus/bus_link.h"
 
 #include "node/cluster/leader/leader.h"
 #include "scheduler/scheduler.h"

@@ -215,7 +215,7 @@ static struct member *leader_after_rest(struct sim *s)
 void sim_rest(struct sim *s)
 {
     const struct member *first = sim_leader(s);
-    const bool is_far = consensus_majority_rtt_ms(first->d->consensus) > 0;
+    const bool is_far = pace_majority_rtt_ms(first->d->consensus) > 0;
     int64_t index = store_index(first->d->store);
     struct member *leader = leader_after_rest(s);
     /* A leader behind slow links hands over to a nearer voter, whose term begins with one entry. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "weak.h"
 
-#include "cluster/raft/slow_link_timeouts.h"
+#include "cluster/raft/pace.h"
 
 enum {
     DELAY_MS = 150,
@@ -146,9 +146,9 @@ struct sim_stats weak_moves_votes(const struct sim_options *options)
     for (size_t i = 0; i < n; i++)
         if (nodes[i].role == ROLE_VOTER && nodes[i].id != leader->id)
             s->members[nodes[i].id].site = (int)nodes[i].id;
-    SIM_CHECK(s, consensus_majority_rtt_ms(leader->d->consensus) > 0, "the majority is near");
+    SIM_CHECK(s, pace_majority_rtt_ms(leader->d->consensus) > 0, "the majority is near");
     run_for(s, 20000);
-    SIM_CHECK(s, sim_leader(s) == leader && consensus_majority_rtt_ms(leader->d->consensus) == 0,
+    SIM_CHECK(s, sim_leader(s) == leader && pace_majority_rtt_ms(leader->d->consensus) == 0,
               "the majority is still behind slow links");
     sim_rest(s);
     return end_run(s);

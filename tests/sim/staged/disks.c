@@ -3,7 +3,7 @@
 #include "stage.h"
 
 #include "base/fs/file.h"
-#include "node/cluster/member/disk_reserve.h"
+#include "node/cluster/member/reserve.h"
 #include "runtime/container/container.h"
 #include "tests/sim/system/disk.h"
 

@@ -4,7 +4,7 @@
 
 #include "cluster/bus/bus.h"
 #include "cluster/bus/bus_flush.h"
-#include "cluster/bus/link_latency.h"
+#include "cluster/bus/bus_link.h"
 #include "cluster/pki/identity.h"
 
 #include <sys/param.h>

@@ -14,12 +14,12 @@
 #include "runtime/container/inspect/stats.h"
 #include "runtime/container/lifecycle/checkpoint.h"
 #include "runtime/container/lifecycle/host_shutdown.h"
-#include "runtime/container/lifecycle/init_container_step.h"
+#include "runtime/container/lifecycle/init_step.h"
 #include "runtime/container/lifecycle/live_checkpoint.h"
 #include "runtime/container/lifecycle/update.h"
-#include "runtime/container/mounts/mount_replaced.h"
+#include "runtime/container/mounts/mounted_directory.h"
 #include "runtime/container/mounts/subpath.h"
-#include "runtime/container/quota_cgroup.h"
+#include "runtime/container/quota_group.h"
 #include "runtime/image/image.h"
 #include "runtime/volume/volume.h"
 #include "stacks.h"
@@ -204,8 +204,8 @@ static int start_box(const char *id, int64_t run, int64_t step, const struct con
     return 0;
 }
 
-int container_start_step(struct runtime *rt, const char *id, int64_t run, int64_t step,
-                         const struct container_spec *spec, struct err *err)
+int init_step_start(struct runtime *rt, const char *id, int64_t run, int64_t step,
+                    const struct container_spec *spec, struct err *err)
 {
     (void)rt;
     return start_box(id, run, step, spec, 0, err);
@@ -250,7 +250,7 @@ int container_start(struct runtime *rt, const char *id, int64_t run, struct err 
     cleanup_record struct container_record record = {0};
     return container_record_load(rt, id, &record, err) < 0
                ? err->code
-               : container_start_step(rt, id, run, 0, &record.spec, err);
+               : init_step_start(rt, id, run, 0, &record.spec, err);
 }
 
 int container_set_deadline(struct runtime *rt, const char *id, int64_t boot_ms, struct err *err)
@@ -326,7 +326,7 @@ int container_state(struct runtime *rt, const char *id, struct container_state *
     const struct box *b = box_here(id);
     if (b && b->run > 0) {
         const bool was_shut_down =
-            b->status == CONTAINER_EXITED && container_was_shut_down(rt, id, b->run);
+            b->status == CONTAINER_EXITED && host_shutdown_has_stopped(rt, id, b->run);
         *ret_state = (struct container_state){
             .status = (enum container_status)b->status,
             .rebooted = b->rebooted || was_shut_down,
@@ -375,8 +375,8 @@ int container_stats(struct runtime *rt, const char *id, struct container_stats *
 }
 
 /* Nobody replaces a directory under a running container yet. */
-bool mount_is_replaced(struct runtime *rt, const char *id, const char *source, const char *target,
-                       struct mounted_directory *seen)
+bool mounted_directory_is_replaced(struct runtime *rt, const char *id, const char *source,
+                                   const char *target, struct mounted_directory *seen)
 {
     (void)rt, (void)id, (void)source, (void)target, (void)seen;
     return false;
@@ -391,8 +391,8 @@ int container_update(struct runtime *rt, const char *id, unsigned set,
     return boundary_may_fail("update", err);
 }
 
-int container_cap(struct runtime *rt, const char *id, const struct group_limits *cap,
-                  struct err *err)
+int quota_group_cap_container(struct runtime *rt, const char *id, const struct group_limits *cap,
+                              struct err *err)
 {
     (void)rt, (void)id, (void)cap;
     return boundary_may_fail("cap", err);
@@ -412,8 +412,7 @@ int quota_group_limit(struct runtime *rt, const char *group, const struct group_
     return 0;
 }
 
-int container_set_quota_group(struct runtime *rt, const char *id, const char *group,
-                              struct err *err)
+int quota_group_set(struct runtime *rt, const char *id, const char *group, struct err *err)
 {
     struct box *b = box_get(id);
     (void)rt, (void)err;
@@ -422,7 +421,7 @@ int container_set_quota_group(struct runtime *rt, const char *id, const char *gr
     return 0;
 }
 
-char *container_quota_group(struct runtime *rt, const char *id)
+char *quota_group_of_container(struct runtime *rt, const char *id)
 {
     const struct box *b = box_running(id, NULL);
     (void)rt;

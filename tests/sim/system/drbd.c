@@ -8,12 +8,12 @@
 #include "base/fs/file.h"
 #include "disk.h"
 #include "runtime/drbd/drbd.h"
-#include "runtime/drbd/drbd_busy_process.h"
 #include "runtime/drbd/drbd_copy_fs.h"
-#include "runtime/drbd/read_former_copy.h"
-#include "runtime/volume/container_dir_to_volume.h"
+#include "runtime/drbd/drbd_holder.h"
+#include "runtime/drbd/old_copy.h"
 #include "runtime/volume/directory_probe.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volume_adopt.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

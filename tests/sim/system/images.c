@@ -13,10 +13,10 @@
 #include "base/tree/tree_item.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image.h"
+#include "runtime/image/image_fileset.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_newer.h"
 #include "runtime/image/image_store.h"
-#include "runtime/image/store_project_files.h"
 
 #include <errno.h>
 #include <glob.h>

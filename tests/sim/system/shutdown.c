@@ -16,13 +16,13 @@ enum {
     SHUTDOWN_MAX_MS = 30 * 60000, /* that of poweroff.target */
 };
 
-bool machine_is_shutting_down(void)
+bool host_shutdown_is_under_way(void)
 {
     return file_exists(STOPPING_FILE);
 }
 
 /* No shim is modelled. */
-void container_prepare_halt(struct runtime *rt, const char *id, int64_t grace_ms)
+void host_shutdown_prepare_halt(struct runtime *rt, const char *id, int64_t grace_ms)
 {
     (void)rt, (void)id, (void)grace_ms;
 }

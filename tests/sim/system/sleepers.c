@@ -9,9 +9,9 @@
 #include "runtime/container/lifecycle/freeze.h"
 #include "runtime/container/lifecycle/idle_sleep.h"
 #include "runtime/container/lifecycle/live_checkpoint.h"
-#include "runtime/net/detect_incoming_requests.h"
-#include "runtime/net/hold_packets_while_stopped.h"
-#include "runtime/volume/thaw_if_daemon_dies.h"
+#include "runtime/net/packet_hold.h"
+#include "runtime/net/traffic_watch.h"
+#include "runtime/volume/thaw_guard.h"
 
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -69,7 +69,7 @@ int container_resume(struct runtime *rt, const char *id, struct err *err)
     return set_paused(id, false, err);
 }
 
-int container_freeze_idle(struct runtime *rt, const char *id, int64_t idle_ms, struct err *err)
+int idle_sleep_freeze(struct runtime *rt, const char *id, int64_t idle_ms, struct err *err)
 {
     struct box *b = box_running(id, err);
     (void)rt, (void)idle_ms;
@@ -79,7 +79,7 @@ int container_freeze_idle(struct runtime *rt, const char *id, int64_t idle_ms, s
     return 0;
 }
 
-void container_wake(struct runtime *rt, const char *id)
+void idle_sleep_wake(struct runtime *rt, const char *id)
 {
     struct box *b = box_running(id, NULL);
     if (!b || !b->asleep)
@@ -89,10 +89,10 @@ void container_wake(struct runtime *rt, const char *id)
     close(open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
 }
 
-int container_use(struct runtime *rt, const char *id, struct err *err)
+int idle_sleep_use(struct runtime *rt, const char *id, struct err *err)
 {
     const int64_t until_ms = world->now_ms + SLEEP_START_MAX_MS;
-    container_wake(rt, id);
+    idle_sleep_wake(rt, id);
     for (struct box *b; (b = box_find(me->machine, id)) && b->asleep_run; fiber_sleep(100)) {
         b->wanted = true;
         if (world->now_ms > until_ms)
@@ -103,8 +103,8 @@ int container_use(struct runtime *rt, const char *id, struct err *err)
 
 /* --- stopped sleepers ------------------------------------------------------------------------- */
 
-int container_note_stop(struct runtime *rt, const char *id, int64_t run,
-                        const struct held_ports *ports, int64_t idle_ms, struct err *err)
+int idle_sleep_note_stop(struct runtime *rt, const char *id, int64_t run,
+                         const struct held_ports *ports, int64_t idle_ms, struct err *err)
 {
     struct box *b = box_running(id, err);
     (void)rt, (void)ports, (void)idle_ms;
@@ -114,8 +114,8 @@ int container_note_stop(struct runtime *rt, const char *id, int64_t run,
     return 0;
 }
 
-bool container_has_stop_note(const struct runtime *rt, const char *id, int64_t run,
-                             struct held_ports *ret_ports)
+bool idle_sleep_has_stop_note(const struct runtime *rt, const char *id, int64_t run,
+                              struct held_ports *ret_ports)
 {
     const struct box *b = box_find(me->machine, id);
     (void)rt;
@@ -126,14 +126,14 @@ bool container_has_stop_note(const struct runtime *rt, const char *id, int64_t r
     return true;
 }
 
-bool container_is_wanted(const struct runtime *rt, const char *id)
+bool idle_sleep_is_wanted(const struct runtime *rt, const char *id)
 {
     const struct box *b = box_find(me->machine, id);
     (void)rt;
     return b && b->wanted;
 }
 
-void container_drop_stop_note(const struct runtime *rt, const char *id)
+void idle_sleep_drop_stop_note(const struct runtime *rt, const char *id)
 {
     struct box *b = box_find(me->machine, id);
     (void)rt;

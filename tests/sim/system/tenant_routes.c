@@ -4,7 +4,7 @@
 #include "base/text/json_path.h"
 #include "neighbours.h"
 #include "node/api/api.h"
-#include "node/frontend/docker/common/internal.h"
+#include "node/frontend/docker/common/docker_internal.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/http/http_internal.h"
 #include "node/frontend/oci_registry/oci_internal.h"

@@ -202,7 +202,7 @@ struct box {
     int64_t memory;            /* is new at each start, and a restore keeps it */
     bool was_copied;           /* that memory has run in another container */
     int64_t asleep_run;        /* that was stopped as a sleeper; 0: none */
-    bool wanted;               /* container_use() waits for it */
+    bool wanted;               /* idle_sleep_use() waits for it */
     bool busy;                 /* it uses a whole core */
     int64_t cpu_ms, cpu_at_ms; /* what it had used, and when */
     int signal;                /* that the coordinator has yet to deliver */

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/base.h"
-#include "base/delta/chunk_matching.h"
+#include "base/delta/chunks.h"
 
 enum {
     SIZE = 1 << 20,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/container/variable_expansion.h"
+#include "base/container/expansion.h"
 
 #include "base/base.h"
 

@@ -5,8 +5,8 @@
 #include "deploy/macos/compat.h"
 
 #include "base/base.h"
+#include "base/container/container_signal.h"
 #include "base/container/option_syntax.h"
-#include "base/container/signals.h"
 #include "base/fs/file.h"
 #include "base/fs/open_inside.h"
 

@@ -2,7 +2,7 @@
 /* What the allocator does with large blocks: for a small daemon, and while transfers go on. */
 #include "base/err.h"
 #include "base/mem.h"
-#include "base/text/shorten_message.h"
+#include "base/text/str_shorten.h"
 
 #include <malloc.h>
 #include <pthread.h>

@@ -10,7 +10,7 @@
 static void assert_resolves(const char *given, const char *expected)
 {
     cleanup_free char *path = str_copy(given);
-    assert_string_equal(path_resolve_dots(path), expected);
+    assert_string_equal(path_normalize(path), expected);
 }
 
 static void test_dots_are_resolved_and_stop_at_the_root(void **state)
@@ -29,7 +29,7 @@ static void test_other_paths_stay_as_they_are(void **state)
     assert_resolves("/srv//.data/.../", "/srv//.data/.../");
     assert_resolves("a/../b", "a/../b");
     assert_resolves("", "");
-    assert_null(path_resolve_dots(NULL));
+    assert_null(path_normalize(NULL));
 }
 
 int main(void)

@@ -3,7 +3,7 @@
 #include "base/reason.h"
 
 #include "base/base.h"
-#include "base/legacy_errors.h"
+#include "base/legacy_reason.h"
 
 #include <errno.h>
 #include <setjmp.h>
@@ -99,18 +99,18 @@ static void test_released_errors_get_reason_and_object(void **state)
 static void test_released_task_messages_get_a_reason(void **state)
 {
     (void)state;
-    assert_int_equal(legacy_task_reason(NULL, "ready; waits for its turn"), REASON_READY);
-    assert_int_equal(legacy_task_reason("", "cannot start: `x` not found in $PATH"),
+    assert_int_equal(legacy_reason_of_task(NULL, "ready; waits for its turn"), REASON_READY);
+    assert_int_equal(legacy_reason_of_task("", "cannot start: `x` not found in $PATH"),
                      REASON_COMMAND_NOT_FOUND);
-    assert_int_equal(legacy_task_reason(NULL, "cannot start: its shim does not answer"),
+    assert_int_equal(legacy_reason_of_task(NULL, "cannot start: its shim does not answer"),
                      REASON_START_FAILED);
-    assert_int_equal(legacy_task_reason(NULL, NULL), REASON_NONE);
-    assert_int_equal(legacy_task_reason("exited", "ready"), REASON_EXITED);
-    assert_int_equal(legacy_task_slot_reason(NULL, "waits for its successor to be ready"),
+    assert_int_equal(legacy_reason_of_task(NULL, NULL), REASON_NONE);
+    assert_int_equal(legacy_reason_of_task("exited", "ready"), REASON_EXITED);
+    assert_int_equal(legacy_reason_of_slot(NULL, "waits for its successor to be ready"),
                      REASON_WAITING_FOR_SUCCESSOR);
-    assert_int_equal(legacy_task_slot_reason(NULL, "waits for app.db to be healthy"),
+    assert_int_equal(legacy_reason_of_slot(NULL, "waits for app.db to be healthy"),
                      REASON_WAITING_FOR_DEPENDENCY);
-    assert_int_equal(legacy_task_slot_reason(NULL, "0 of 3 nodes fit"), REASON_UNSCHEDULABLE);
+    assert_int_equal(legacy_reason_of_slot(NULL, "0 of 3 nodes fit"), REASON_UNSCHEDULABLE);
 }
 
 static void test_released_findings_and_host_checks_get_a_reason(void **state)
@@ -127,13 +127,13 @@ static void test_released_findings_and_host_checks_get_a_reason(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(findings); i++)
         assert_string_equal(
-            reason_name(legacy_finding_reason(NULL, findings[i][0], findings[i][1])),
+            reason_name(legacy_reason_of_finding(NULL, findings[i][0], findings[i][1])),
             findings[i][2]);
+    assert_int_equal(legacy_reason_of_host_check(
+                         "", "firewall: other members cannot connect: ufw allow 7400/tcp"),
+                     REASON_FIREWALL_BLOCKS_NODES);
     assert_int_equal(
-        legacy_host_check_reason("", "firewall: other members cannot connect: ufw allow 7400/tcp"),
-        REASON_FIREWALL_BLOCKS_NODES);
-    assert_int_equal(
-        legacy_host_check_reason("", "firewall: other members cannot connect: nft insert rule"),
+        legacy_reason_of_host_check("", "firewall: other members cannot connect: nft insert rule"),
         REASON_NFTABLES_BLOCKS_NODES);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What --at accepts. */
-#include "cli/common/backup_at_option.h"
+#include "cli/common/backup_time.h"
 
 #include "base/base.h"
 

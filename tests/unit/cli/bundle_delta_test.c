@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A difference gives back its bundle, and a small one cannot fill the disk. */
-#include "cli/machine/offline_bundle_delta.h"
+#include "cli/machine/bundle_delta.h"
 
 #include "base/base.h"
 #include "base/digest.h"

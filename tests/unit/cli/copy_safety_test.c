@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which machines may be restarted or wiped while they have copies of a replicated volume. */
-#include "cli/machine/replicated_volume_safety.h"
+#include "cli/machine/copy_safety.h"
 
 #include "base/base.h"
 #include "store/replication/replication_text.h"

@@ -103,7 +103,7 @@ static void modes_change_as_with_chmod(void **state)
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         mode_t mode = cases[i].before;
-        if ((dockerfile_chmod(cases[i].text, &mode) ? mode : 0) != cases[i].after)
+        if ((chmod_mode_apply(cases[i].text, &mode) ? mode : 0) != cases[i].after)
             fail_msg("%s gives %o", cases[i].text, mode);
     }
 }

@@ -2,7 +2,7 @@
 /* ConfigMaps and Secrets. */
 #include "kube_fixture.h"
 
-#include "cli/compose/compose_recorded_inputs.h"
+#include "cli/compose/compose_inputs.h"
 #include "cli/compose/yaml/yaml.h"
 #include "cli/compose/yaml/yaml_write.h"
 

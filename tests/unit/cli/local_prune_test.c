@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a prune from the laptop keeps, whatever the cluster says. */
-#include "cli/backup/append_only_prune.h"
+#include "cli/backup/local_prune.h"
 
 #include "base/base.h"
 

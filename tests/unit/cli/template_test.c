@@ -8,7 +8,7 @@
 #include "cli/compose/compose.h"
 #include "cli/template/catalog.h"
 #include "cli/template/template.h"
-#include "cli/template/write_project.h"
+#include "cli/template/template_project.h"
 
 #include <openssl/hmac.h>
 #include <setjmp.h>
@@ -84,7 +84,8 @@ static int create(void)
     assert_int_equal(catalog_open("catalog", &catalog, &err), 0);
     const int rv = catalog_read(&catalog, "app", &app, &err);
     catalog_close(&catalog);
-    if (rv < 0 || template_prepare(&app, &err) < 0 || template_write(&app, "out", &err) < 0)
+    if (rv < 0 || template_project_prepare(&app, &err) < 0 ||
+        template_project_write(&app, "out", &err) < 0)
         return err.code;
     if (app.report.required_n == 0 &&
         compose_load(&(struct compose_options){.file = "out/compose.yaml"}, &project, &errors) < 0)
@@ -401,7 +402,7 @@ static void a_failed_write_leaves_nothing(void **state)
     assert_int_equal(coolify(WEB), 0);
     template_add_file(&app, "a", "a file");
     template_add_file(&app, "a/b", "below a file");
-    assert_true(template_write(&app, "other", &err) < 0);
+    assert_true(template_project_write(&app, "other", &err) < 0);
     assert_false(file_exists("other"));
 }
 

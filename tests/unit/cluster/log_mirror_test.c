@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "cluster/log/log_terms_and_configs.h"
+#include "cluster/log/log_mirror.h"
 
 #include <stdlib.h>
 

@@ -144,7 +144,7 @@ static void test_spdy_events_however_the_input_is_cut(void **unused)
 {
     (void)unused;
     for (size_t step = 1; step < 300; step += step < 20 ? 1 : 90) {
-        begin(spdy_new());
+        begin(mux_new_spdy());
         HEADERS(1, 1, 0, "streamtype", "error", "port", "80", "requestid", "7", "other", "x");
         HEADERS(8, 1, 1, "unused", "but part of the compressed stream");
         HEADERS(1, 3, 0, "streamType", "data", "unused", "but part of the compressed stream");
@@ -168,7 +168,7 @@ static void test_spdy_events_however_the_input_is_cut(void **unused)
 static void test_spdy_passes_a_large_frame_on_before_its_end(void **unused)
 {
     (void)unused;
-    begin(spdy_new());
+    begin(mux_new_spdy());
     buf_append(&input, BYTES("\0\0\0\1\1\xff\xff\xffstart"));
     assert_int_equal(feed(100), 0);
     assert_string_equal(events.data, "1:start;");
@@ -177,7 +177,7 @@ static void test_spdy_passes_a_large_frame_on_before_its_end(void **unused)
 static void test_spdy_output(void **unused)
 {
     (void)unused;
-    begin(spdy_new());
+    begin(mux_new_spdy());
     mux->ops->send(mux, 3, BYTES("hi"));
     mux->ops->send(mux, 3, BYTES(""));
     mux->ops->end(mux, 3);
@@ -203,7 +203,7 @@ static void test_spdy_output(void **unused)
 static void test_spdy_answers_only_the_clients_pings(void **unused)
 {
     (void)unused;
-    begin(spdy_new());
+    begin(mux_new_spdy());
     frame(0x80030006, 0, BYTES("\0\0\0\7"));
     frame(0x80030006, 0, BYTES("\0\0\0\2"));
     frame(0x80030006, 0, BYTES("\0\0\0\4"));
@@ -215,7 +215,7 @@ static void test_spdy_answers_only_the_clients_pings(void **unused)
 static void test_spdy_goes_away_once_the_client_has_read_all(void **unused)
 {
     (void)unused;
-    begin(spdy_new());
+    begin(mux_new_spdy());
     mux->ops->ping(mux);
     mux->ops->close(mux);
     assert_int_equal(mux->out.len, 24);
@@ -242,13 +242,13 @@ static void expect_spdy_error(int code)
     frame(1, 0, BYTES("more"));
     assert_int_equal(feed(100), 0);
     assert_int_equal(events.len, 0);
-    begin(spdy_new());
+    begin(mux_new_spdy());
 }
 
 static void test_spdy_refuses_invalid_frames(void **unused)
 {
     (void)unused;
-    begin(spdy_new());
+    begin(mux_new_spdy());
     frame(0, 0, BYTES("stream 0"));
     expect_spdy_error(ERR_INVALID);
     frame(0x80020006, 0, BYTES("\0\0\0\1"));
@@ -276,7 +276,7 @@ static void test_spdy_limits(void **unused)
 {
     (void)unused;
     static char value[1 << 20];
-    begin(spdy_new());
+    begin(mux_new_spdy());
     put32(&input, 0x80030001);
     put32(&input, SPDY_CONTROL_MAX + 1);
     expect_spdy_error(ERR_TOOBIG);
@@ -310,7 +310,7 @@ static void test_websocket_events_however_the_input_is_cut(void **unused)
 {
     (void)unused;
     for (size_t step = 1; step < 100; step += step < 20 ? 1 : 40) {
-        begin(websocket_new(false, true));
+        begin(mux_new_websocket(false, true));
         masked(0x02, BYTES(""));
         masked(0x00, BYTES("\0hel"));
         masked(0x89, BYTES("ping"));
@@ -332,7 +332,7 @@ static void test_websocket_long_message(void **unused)
     (void)unused;
     static char message[60001] = {2};
     memset(message + 1, 'x', sizeof(message) - 1);
-    begin(websocket_new(false, false));
+    begin(mux_new_websocket(false, false));
     masked(0x82, message, sizeof(message));
     masked(0x82, BYTES("\xff\1")); /* only version 5 has an end */
     assert_int_equal(feed(1 << 16), 0);
@@ -344,7 +344,7 @@ static void test_websocket_base64(void **unused)
 {
     (void)unused;
     for (size_t step = 1; step < 30; step++) {
-        begin(websocket_new(true, false));
+        begin(mux_new_websocket(true, false));
         masked(0x01, BYTES("0aGVsb"));
         masked(0x80, BYTES("G8sIHdv\ncmxkIQ==\n"));
         masked(0x81, BYTES("4e30="));
@@ -361,7 +361,7 @@ static void test_websocket_base64(void **unused)
 static void test_websocket_sends_nothing_after_close(void **unused)
 {
     (void)unused;
-    begin(websocket_new(false, false));
+    begin(mux_new_websocket(false, false));
     mux->ops->send(mux, 1, BYTES("hi"));
     mux->ops->ping(mux);
     mux->ops->close(mux);
@@ -377,14 +377,14 @@ static void expect_websocket_error(void)
 {
     assert_int_equal(feed(100), ERR_INVALID);
     expect_out(BYTES("\x88\2\x03\xea"));
-    begin(websocket_new(false, true));
+    begin(mux_new_websocket(false, true));
 }
 
 static void test_websocket_refuses_invalid_frames(void **unused)
 {
     (void)unused;
     static const char long_ping[126];
-    begin(websocket_new(false, true));
+    begin(mux_new_websocket(false, true));
     buf_append(&input, BYTES("\x82\2\0x")); /* not masked */
     expect_websocket_error();
     masked(0xc2, BYTES("\0compressed"));

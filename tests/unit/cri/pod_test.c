@@ -10,9 +10,9 @@
 #include "base/base.h"
 #include "runtime/container/container.h"
 #include "runtime/container/lifecycle/update.h"
-#include "runtime/cri/container/config.h"
+#include "runtime/cri/container/container_config.h"
 #include "runtime/cri/container/status.h"
-#include "runtime/cri/pod/pods.h"
+#include "runtime/cri/pod/cri_pods.h"
 #include "runtime/cri/pod/sandbox_config.h"
 #include "runtime/cri/pod/sandbox_network.h"
 

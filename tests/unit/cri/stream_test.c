@@ -2,10 +2,10 @@
 /* The streaming server without containers: upgrades, tickets, terminal sizes, and its limits. */
 #include "base/base.h"
 #include "runtime/cri/stream/client.h"
-#include "runtime/cri/stream/http_upgrade.h"
-#include "runtime/cri/stream/pending_requests.h"
 #include "runtime/cri/stream/stream_server.h"
 #include "runtime/cri/stream/terminal_size.h"
+#include "runtime/cri/stream/tickets.h"
+#include "runtime/cri/stream/upgrade.h"
 
 #include <arpa/inet.h>
 #include <setjmp.h>

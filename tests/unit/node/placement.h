@@ -2,7 +2,7 @@
 /*
  * placement - a cluster of the real store and scheduler, with nodes whose disks are a table.
  *
- * Nodes report their paths as node/task/storage/watch_host_paths.c does, and run tasks as foresee.h
+ * Nodes report their paths as node/task/storage/watch_paths.c does, and run tasks as foresee.h
  * imagines.
  */
 #ifndef WHERRY_TESTS_NODE_PLACEMENT_H

@@ -7,7 +7,7 @@
 
 #include "placement.h"
 
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
 #include "store/replication/replication.h"
 
 static struct volume row;

@@ -4,8 +4,8 @@
  */
 #include "base/buf.h"
 #include "base/cleanup.h"
+#include "base/container/container_signal.h"
 #include "base/container/option_syntax.h"
-#include "base/container/signals.h"
 #include "base/err.h"
 #include "base/fs/file.h"
 #include "base/mem.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A tree with every kind of file and attribute is the same after a conversion, in both directions.
  * A directory stands in for the file system on the DRBD device. */
-#include "runtime/drbd/volume_conversion.h"
+#include "runtime/drbd/conversion.h"
 
 #include "base/base.h"
 #include "base/fs/file.h"

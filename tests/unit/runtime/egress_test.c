@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Egress rules as text, and the DNS answers that a node keeps for them. */
 #include "base/base.h"
-#include "runtime/net/egress/egress_dns_answers.h"
+#include "runtime/net/egress/egress_answers.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 /* File sets, from a scanned folder through the image store into a folder that programs write to. */
 #include "base/base.h"
 #include "cli/common/files_scan.h"
-#include "runtime/volume/project_files_sync.h"
+#include "runtime/volume/files_sync.h"
 #include "tests/unit/runtime/runtime_lab.h"
 
 #include <sys/mman.h>

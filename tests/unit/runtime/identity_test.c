@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* On which directories a container may start, once a path has held data. */
-#include "runtime/volume/data_loss_guard.h"
+#include "runtime/volume/storage_identity.h"
 
 #include "base/base.h"
 #include "base/fs/file.h"

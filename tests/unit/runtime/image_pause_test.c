@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "runtime/image/pull_backoff.h"
+#include "runtime/image/image_pauses.h"
 
 #include "base/err.h"
 

@@ -7,9 +7,9 @@
 #include <cmocka.h>
 
 #include "base/err.h"
-#include "runtime/net/net_config_watch.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netname.h"
+#include "runtime/net/netwatch.h"
 #include "tests/unit/obstacle.h"
 
 #include <libmnl/libmnl.h>

@@ -7,7 +7,7 @@
 #include "runtime/container/inspect/stats.h"
 #include "runtime/container/lifecycle/freeze.h"
 #include "runtime/container/lifecycle/update.h"
-#include "runtime/container/pid_namespace_holder.h"
+#include "runtime/container/pid_holder.h"
 #include "tests/unit/obstacle.h"
 
 static char pod_group[96];

@@ -9,8 +9,8 @@
 #include "base/fs/file.h"
 #include "base/mem.h"
 #include "runtime/bundle/capability.h"
+#include "runtime/bundle/container_json.h"
 #include "runtime/bundle/container_record.h"
-#include "runtime/bundle/container_spec_json.h"
 #include "runtime/bundle/cpuset.h"
 #include "runtime/bundle/device.h"
 #include "runtime/common/internal.h"
@@ -46,7 +46,7 @@ static void test_record_of_0_8_0(void **unused)
         fail_msg("run this in the repository: %s", err.msg);
     json_t *json = json_loadb(text.data, text.len, 0, NULL);
     struct container_spec got;
-    if (container_from_json(json, &got, &err) < 0)
+    if (container_json_read(json, &got, &err) < 0)
         fail_msg("%s", err.msg);
     const struct container_spec want = {
         .id = "t42",
@@ -133,7 +133,7 @@ static void test_record_of_0_8_0(void **unused)
         if (!record_field_equal(&container_options_type.fields[i], &got.options, &want.options))
             fail_msg("options.%s is another", container_options_type.fields[i].name);
     /* Who goes back to 0.8.0 finds what that would have written. */
-    json_t *again = container_to_json(&want, &err);
+    json_t *again = container_json_write(&want, &err);
     json_object_del(json, "version");
     json_object_del(json, "image_digest");
     cleanup_free char *before = json_dumps(json, JSON_SORT_KEYS);
@@ -151,12 +151,12 @@ static void test_what_cannot_be_written_or_read(void **unused)
     json_t *json = json_pack("{s:s, s:i, s:[{s:s, s:s, s:b}]}", "id", "t1", "later", 1, "mounts",
                              "source", "/a", "target", "/b", "later", 1);
     struct container_spec spec;
-    assert_int_equal(container_from_json(json, &spec, &err), 0);
+    assert_int_equal(container_json_read(json, &spec, &err), 0);
     assert_string_equal(spec.mounts[0].target, "/b");
     record_release(&container_spec_type, &spec);
     json_decref(json);
     const struct container_spec odd = {.id = "t1", TEXTS(env, "A=\xff")};
-    assert_null(container_to_json(&odd, &err));
+    assert_null(container_json_write(&odd, &err));
     assert_string_equal(err.msg, "env: not valid UTF-8");
 }
 

@@ -3,7 +3,7 @@
 #include "tests/unit/runtime/runtime_lab.h"
 
 #include "runtime/common/cgroup.h"
-#include "runtime/common/cgroup_move_warmup.h"
+#include "runtime/common/cgroup_warmup.h"
 #include "runtime/container/oci/oci.h"
 
 #include <dirent.h>
@@ -61,13 +61,14 @@ static void only_a_group_that_lists_us_is_ours(void **state)
     const struct cgroup_mount v1 = {.path = dir, .controllers = controllers};
     const struct cgroup_mount v2 = {.path = dir, .controllers = controllers, .v2 = true};
     cleanup_free char *want = str_printf("%s/ours/cgroup.procs", dir);
-    cleanup_free char *by_v1 = cgroup_own_procs(&v1, "0::/other\n3:pids:/\n2:cpu,cpuacct:/ours\n");
-    cleanup_free char *by_v2 = cgroup_own_procs(&v2, "2:cpu,cpuacct:/other\n0::/ours\n");
+    cleanup_free char *by_v1 =
+        cgroup_warmup_own_procs(&v1, "0::/other\n3:pids:/\n2:cpu,cpuacct:/ours\n");
+    cleanup_free char *by_v2 = cgroup_warmup_own_procs(&v2, "2:cpu,cpuacct:/other\n0::/ours\n");
     assert_string_equal(by_v1, want);
     assert_string_equal(by_v2, want);
-    assert_null(cgroup_own_procs(&v2, "0::/other\n"));
-    assert_null(cgroup_own_procs(&v2, "0::/gone\n"));
-    assert_null(cgroup_own_procs(&v1, "0::/ours\nnonsense\n"));
+    assert_null(cgroup_warmup_own_procs(&v2, "0::/other\n"));
+    assert_null(cgroup_warmup_own_procs(&v2, "0::/gone\n"));
+    assert_null(cgroup_warmup_own_procs(&v1, "0::/ours\nnonsense\n"));
     file_remove_tree(dir, &err);
 }
 
@@ -95,7 +96,7 @@ static void warming_ends_and_leaves_us_where_we_were(void **state)
     bool warmed = false;
     for (int i = 0; i < 1000 && !warmed; i++) {
         threads = count_threads() < threads ? count_threads() : threads;
-        cgroup_warm(lab_rt);
+        cgroup_warmup_run(lab_rt);
         warmed = count_threads() > threads;
         usleep(warmed ? 0 : 50000);
     }

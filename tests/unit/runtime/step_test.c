@@ -3,10 +3,10 @@
 #include "container_fixture.h"
 
 #include "base/base.h"
-#include "runtime/container/lifecycle/init_container_step.h"
+#include "runtime/container/lifecycle/init_step.h"
 #include "runtime/container/lifecycle/state.h"
 #include "runtime/container/mounts/mount_owner.h"
-#include "runtime/container/mounts/scratch_directory.h"
+#include "runtime/container/mounts/scratch.h"
 #include "tests/unit/obstacle.h"
 
 static void start_step(const char *id, int64_t run, int64_t step, const char *script,
@@ -20,7 +20,7 @@ static void start_step(const char *id, int64_t run, int64_t step, const char *sc
                                         .command_set = true,
                                         .mounts = mount,
                                         .mounts_n = mount ? 1 : 0};
-    assert_ok(container_start_step(rt, id, run, step, &spec, &err));
+    assert_ok(init_step_start(rt, id, run, step, &spec, &err));
 }
 
 static void reboot_machine(void)

@@ -4,8 +4,8 @@
 
 #include "base/base.h"
 #include "base/reason.h"
-#include "runtime/container/lifecycle/init_container_step.h"
-#include "runtime/container/mounts/scratch_directory.h"
+#include "runtime/container/lifecycle/init_step.h"
+#include "runtime/container/mounts/scratch.h"
 #include "runtime/files/copy.h"
 #include "runtime/net/network.h"
 #include "runtime/volume/volume.h"
@@ -117,11 +117,11 @@ static void in_a_step(void **unused)
     spec.mounts = &mount;
     spec.mounts_n = 1;
     lab_command("echo 'cd %s && " SWAP "' >%s/race", base, lab_root, lab_root);
-    assert_ok(container_start_step(lab_rt, "step", 1, 1, &spec, &err));
+    assert_ok(init_step_start(lab_rt, "step", 1, 1, &spec, &err));
     lab_wait_end("step");
     cleanup_free char *said = lab_output("step", 1);
     assert_string_equal(said, "ours\n");
-    assert_int_equal(container_start_step(lab_rt, "step", 1, 2, &spec, &err), ERR_DENIED);
+    assert_int_equal(init_step_start(lab_rt, "step", 1, 2, &spec, &err), ERR_DENIED);
 }
 
 static void in_a_user_namespace(void **unused)

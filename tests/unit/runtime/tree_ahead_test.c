@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 #include "base/fs/file.h"
-#include "runtime/volume/backup_staging.h"
+#include "runtime/volume/volume_capture.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

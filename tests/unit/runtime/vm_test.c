@@ -3,8 +3,8 @@
 #include "base/fs/file.h"
 #include "runtime/container/inspect/processes.h"
 #include "runtime/container/oci/vm_guest.h"
-#include "runtime/vm/mux.h"
 #include "runtime/vm/vm.h"
+#include "runtime/vm/vm_mux.h"
 
 #include <pthread.h>
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Replacing a volume's contents, on one file system and across two, with a crash at every step. */
-#include "runtime/volume/replace_directory_contents.h"
+#include "runtime/volume/volume_exchange.h"
 
 #include "base/base.h"
 #include "base/fs/file.h"

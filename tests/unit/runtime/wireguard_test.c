@@ -14,7 +14,7 @@
 #include "base/time/clock.h"
 #include "runtime/net/netname.h"
 #include "runtime/net/network.h"
-#include "runtime/net/wireguard/device.h"
+#include "runtime/net/wireguard/wg_device.h"
 #include "tests/unit/obstacle.h"
 
 #include <errno.h>

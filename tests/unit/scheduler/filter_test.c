@@ -35,7 +35,7 @@ static void test_constraints(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct constraint constraint = {
             .key = S(cases[i].key), .negated = cases[i].negated, .value = S(cases[i].value)};
-        if (constraint_matches(&constraint, &node) != cases[i].matches)
+        if (node_labels_match(&constraint, &node) != cases[i].matches)
             fail_msg("%s %s %s", cases[i].key, cases[i].negated ? "!=" : "==", cases[i].value);
     }
 }

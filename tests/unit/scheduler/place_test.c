@@ -43,7 +43,7 @@ static bool fits(const struct spec *spec, const struct node *node, const struct 
            load->cpu_milli + spec->reservations.cpu_milli <= node->cpu_milli &&
            load->memory_bytes + spec->reservations.memory_bytes <= node->memory_bytes &&
            (spec->max_per_node == 0 || own < spec->max_per_node) &&
-           (spec->constraints_n == 0 || constraint_matches(spec->constraints, node));
+           (spec->constraints_n == 0 || node_labels_match(spec->constraints, node));
 }
 
 /* The id of the node for one more task of the service at @service; 0: none fits. */

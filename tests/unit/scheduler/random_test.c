@@ -210,7 +210,7 @@ static bool would_fit(struct world *w, const struct service *service, const stru
         if (spec->mounts_n && str_equal(spec->mounts[0].source, w->volumes[i].name) &&
             w->volumes[i].home_node_id && w->volumes[i].home_node_id != node->id)
             return false;
-    if (spec->constraints_n && !constraint_matches(spec->constraints, node))
+    if (spec->constraints_n && !node_labels_match(spec->constraints, node))
         return false;
     return node->status == NODE_UP && node->availability == AVAILABLE_ACTIVE && cpu >= 0 &&
            memory >= 0 && (!spec->max_per_node || own < spec->max_per_node);
@@ -274,7 +274,7 @@ static void check_service(struct world *w, const struct service *service, const 
                 !find_unplaced(plan, service, w->nodes[i].id))
                 assert_true(w->nodes[i].status == NODE_DOWN ||
                             w->nodes[i].availability != AVAILABLE_ACTIVE ||
-                            !constraint_matches(service->spec.constraints, &w->nodes[i]));
+                            !node_labels_match(service->spec.constraints, &w->nodes[i]));
         return;
     }
     if (mode_is_job(service->spec.mode)) {

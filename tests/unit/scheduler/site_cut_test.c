@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "world.h"
 
-#include "scheduler/failover/site_link_failure.h"
+#include "scheduler/failover/site_cut.h"
 
 #define TEXT(s) ((char *)(uintptr_t)(s))
 

@@ -3,7 +3,7 @@
 #include "world.h"
 
 #include "scheduler/explain/why.h"
-#include "scheduler/placement/sleep_reservation.h"
+#include "scheduler/placement/sleep_share.h"
 
 #define MIB (INT64_C(1) << 20)
 

@@ -3,7 +3,7 @@
 #include "world.h"
 
 #include "scheduler/failover/patience.h"
-#include "store/storage/replica_volume_location.h"
+#include "store/storage/slot_data.h"
 
 #define S(text) ((char *)(uintptr_t)(text))
 

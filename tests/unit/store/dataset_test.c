@@ -2,7 +2,7 @@
 /* The first table of docs/reference/storage.md. */
 #include "world.h"
 
-#include "store/storage/locate_task_data.h"
+#include "store/storage/datasets.h"
 
 #define DIGEST "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 #define TWO_COPIES(state)                                                                          \

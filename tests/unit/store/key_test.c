@@ -3,7 +3,7 @@
 #include "world.h"
 
 #include "base/err.h"
-#include "store/secret/sealed_values.h"
+#include "store/secret/sealed_value.h"
 
 static struct cluster_keys keys_of(int64_t generation)
 {

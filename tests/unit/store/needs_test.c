@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/base.h"
-#include "store/spec/dependencies.h"
+#include "store/spec/needs.h"
 
 static struct depends_spec of_migrate[] = {{.service = "db", .condition = DEPENDS_HEALTHY},
                                            {.service = "migrate", .condition = DEPENDS_COMPLETED}};

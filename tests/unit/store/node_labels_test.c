@@ -20,12 +20,12 @@ static void a_daemon_that_starts_again_keeps_assigned_labels(void **state)
     cleanup_of(node) struct node self =
         node_of("{\"labels\": [{\"key\": \"zone\", \"value\": \"b\"}]}");
     (void)state;
-    node_keep_assigned(&self, &row);
+    node_labels_keep_assigned(&self, &row);
     assert_int_equal(self.labels_n, 2);
     assert_string_equal(self.labels[0].key, "disk");
     assert_string_equal(self.labels[1].value, "b");
 
-    node_assign(&self, &(struct node){0});
+    node_labels_assign(&self, &(struct node){0});
     assert_int_equal(self.assigned_n, 0);
     assert_int_equal(self.labels_n, 1);
     assert_string_equal(self.labels[0].key, "zone");
@@ -65,7 +65,7 @@ static void a_refused_edit_changes_nothing(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         const struct pair add[] = {{"ok", "1"}, cases[i].label};
         struct err err = {0};
-        assert_true(node_edit_labels(&node, &(struct label_edit){.add = add, .add_n = 2}, &err) <
+        assert_true(node_labels_edit(&node, &(struct label_edit){.add = add, .add_n = 2}, &err) <
                     0);
         assert_non_null(strstr(err.msg, cases[i].message));
         assert_labels(&node, "zone=b ");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which restore command a dump gets. tests/e2e/backups runs them against real databases. */
-#include "store/offsite/dump_load_command.h"
+#include "store/offsite/dump_loader.h"
 
 #include "base/base.h"
 
@@ -13,7 +13,7 @@ static bool infer(const char *script, struct dump_loader *ret)
 {
     cleanup_free char *copy = str_copy(script);
     char *dump[] = {"/bin/sh", "-c", copy};
-    return offsite_dump_loader(&(struct backup_spec){.dump = dump, .dump_n = 3}, ret);
+    return dump_loader_of(&(struct backup_spec){.dump = dump, .dump_n = 3}, ret);
 }
 
 static void test_the_loader_logs_in_as_the_dump_command_does(void **state)
@@ -80,7 +80,7 @@ static void test_the_words_of_a_list_are_quoted(void **state)
     char *dump[] = {"mysqldump", "-p$a b", "-A"};
     cleanup_of(dump_loader) struct dump_loader loader = {0};
     (void)state;
-    assert_true(offsite_dump_loader(&(struct backup_spec){.dump = dump, .dump_n = 3}, &loader));
+    assert_true(dump_loader_of(&(struct backup_spec){.dump = dump, .dump_n = 3}, &loader));
     assert_true(str_ends(loader.load[2], "| mysql -p\\$a\\ b"));
 }
 
@@ -102,9 +102,9 @@ static void test_a_given_command_wins_but_needs_a_dump(void **state)
     struct backup_spec backup = {.dump = dump, .restore = restore, .restore_n = 1};
     cleanup_of(dump_loader) struct dump_loader loader = {0};
     (void)state;
-    assert_false(offsite_dump_loader(&backup, &loader));
+    assert_false(dump_loader_of(&backup, &loader));
     backup.dump_n = 1;
-    assert_true(offsite_dump_loader(&backup, &loader));
+    assert_true(dump_loader_of(&backup, &loader));
     assert_string_equal(loader.load[0], "load");
     assert_non_null(strstr(loader.ready[2], "SELECT 1"));
 }

@@ -2,11 +2,11 @@
 /* What there is to back up. */
 #include "tests/unit/store/offsite_world.h"
 
-#include "store/offsite/detect_database.h"
-#include "store/offsite/offsite_host_paths.h"
+#include "store/offsite/offsite_database.h"
 #include "store/offsite/offsite_items.h"
-#include "store/storage/changed_project_file.h"
-#include "store/storage/replica_volume_location.h"
+#include "store/offsite/offsite_path.h"
+#include "store/storage/slot_data.h"
+#include "store/storage/written_file.h"
 
 #define DIGEST_A "sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 #define DIGEST_B "sha256:bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
@@ -248,7 +248,7 @@ static void a_file_is_split_unless_its_neighbours_are_in_the_same_storage(void *
         const struct service db = {
             .stack = "app", .name = "db", .spec = {.mounts = cases[i].mounts, .mounts_n = 2}};
         cleanup_of(split_files) struct split_files files = {0};
-        offsite_find_split_files(&db, cases[i].storage, &files);
+        offsite_database_find_split_files(&db, cases[i].storage, &files);
         if (files.paths_n != (cases[i].split != NULL) ||
             (files.paths_n > 0 && !str_equal(files.paths[0], cases[i].split)))
             fail_msg("case %zu: %zu files", i, files.paths_n);

@@ -2,7 +2,7 @@
 /* Backup targets and their jobs in the state, and what that says about restic's locks. */
 #include "tests/unit/store/offsite_world.h"
 
-#include "node/backup/offsite/restic_lock_holder.h"
+#include "node/backup/offsite/lock_holder.h"
 
 static const struct offsite_job_key volume_a = {OFFSITE_VOLUME, "a"};
 static const struct offsite_job_key prune = {OFFSITE_PRUNE, ""};

@@ -3,7 +3,7 @@
 #include "tests/unit/store/offsite_world.h"
 
 #include "base/fs/fileset.h"
-#include "store/offsite/offsite_restores.h"
+#include "store/offsite/data_operation.h"
 
 #define DATA "app_data"
 
@@ -27,38 +27,38 @@ static void deploy_shop(struct world *w)
     deploy_app(w, services, ARRAY_SIZE(services), true);
 }
 
-static struct offsite_restore restore_of(char *volume)
+static struct data_operation restore_of(char *volume)
 {
-    struct offsite_restore row = {
+    struct data_operation row = {
         .kind = OFFSITE_VOLUME, .target = "main", .snapshot = "abcd", .phase = RESTORE_FETCHING};
     row.destination = row.source = volume;
     return row;
 }
 
 static int change(struct world *w, enum offsite_restore_operation operation, int64_t node_id,
-                  struct offsite_restore row)
+                  struct data_operation row)
 {
     return submit(w, CHANGE_OFFSITE_RESTORE,
                   &(struct change_offsite_restore){operation, node_id, &row, 1})
         .err.code;
 }
 
-static int create(struct world *w, struct offsite_restore row, int64_t node_id)
+static int create(struct world *w, struct data_operation row, int64_t node_id)
 {
     return change(w, RESTORE_OP_CREATE, node_id, row);
 }
 
 /* Its fields that are not strings. */
-static struct offsite_restore get_row(struct world *w)
+static struct data_operation get_row(struct world *w)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     assert_int_equal(store_find(w->store, TABLE_OFFSITE_RESTORE, "volume/" DATA, &row), 0);
-    return (struct offsite_restore){.id = row.id,
-                                    .phase = row.phase,
-                                    .fresh = row.fresh,
-                                    .undoing = row.undoing,
-                                    .node_id = row.node_id,
-                                    .modified_index = row.modified_index};
+    return (struct data_operation){.id = row.id,
+                                   .phase = row.phase,
+                                   .fresh = row.fresh,
+                                   .undoing = row.undoing,
+                                   .node_id = row.node_id,
+                                   .modified_index = row.modified_index};
 }
 
 static int take_on(struct world *w, int64_t node_id)
@@ -68,7 +68,7 @@ static int take_on(struct world *w, int64_t node_id)
 
 static int advance(struct world *w, int64_t node_id, enum offsite_restore_phase phase)
 {
-    struct offsite_restore row = get_row(w);
+    struct data_operation row = get_row(w);
     row.phase = phase;
     row.service = "app.db";
     return change(w, RESTORE_OP_REPORT, node_id, row);
@@ -77,7 +77,7 @@ static int advance(struct world *w, int64_t node_id, enum offsite_restore_phase 
 static int cancel(struct world *w, bool start_empty)
 {
     return change(w, RESTORE_OP_CANCEL, 0,
-                  (struct offsite_restore){.name = "volume/" DATA, .fresh = start_empty});
+                  (struct data_operation){.name = "volume/" DATA, .fresh = start_empty});
 }
 
 static int64_t home_of(struct world *w)
@@ -113,7 +113,7 @@ static void assert_waiting(struct world *w, const char *expected)
 /* The volume is on n2, which has taken on its restore. Returns the task that mounts it. */
 static int64_t begin_in_place(struct world *w, char *loader)
 {
-    struct offsite_restore row = restore_of(DATA);
+    struct data_operation row = restore_of(DATA);
     row.service = loader;
     deploy_shop(w);
     const int64_t task = start_task(w, "app.db", 1, 2);
@@ -163,7 +163,7 @@ static void test_only_a_database_and_its_dependencies_run_while_it_loads(void **
 static void test_running_neighbors_stop_only_once_the_dump_is_downloaded(void **state)
 {
     struct world *w = *state;
-    struct offsite_restore row = restore_of(DATA);
+    struct data_operation row = restore_of(DATA);
     row.service = "app.db";
     deploy_shop(w);
     assert_int_equal(create(w, row, 2) | take_on(w, 2), 0);
@@ -179,7 +179,7 @@ static void test_an_image_holds_only_new_tasks_of_the_restored_stack(void **stat
     char digest[DIGEST_TEXT];
     struct deploy_service copy = {"copy", {.image = "web"}};
     fileset_digest("web", strlen("web"), digest);
-    struct offsite_restore row = restore_of(digest);
+    struct data_operation row = restore_of(digest);
     row.kind = OFFSITE_IMAGE;
     row.stack = "old";
     row.fresh = true;
@@ -272,7 +272,7 @@ static void test_a_cancel_keeps_tasks_waiting_until_the_old_files_are_back(void 
     struct world *w = *state;
     begin_in_place(w, "app.db");
     assert_int_equal(advance(w, 2, RESTORE_EXCHANGING) | advance(w, 2, RESTORE_LOADING), 0);
-    struct offsite_restore late = get_row(w);
+    struct data_operation late = get_row(w);
     late.phase = RESTORE_DONE;
     assert_int_equal(cancel(w, false), 0);
     assert_true(get_row(w).undoing);
@@ -289,7 +289,7 @@ static void test_a_stuck_restore_can_be_replaced_without_opening_the_gate(void *
     begin_in_place(w, NULL);
     assert_int_equal(advance(w, 2, RESTORE_EXCHANGING), 0);
     assert_int_equal(create(w, restore_of(DATA), 0), ERR_EXISTS);
-    struct offsite_restore failing = get_row(w);
+    struct data_operation failing = get_row(w);
     failing.failures = 1;
     assert_int_equal(change(w, RESTORE_OP_REPORT, 2, failing), 0);
     assert_int_equal(create(w, restore_of(DATA), 0), 0);
@@ -337,7 +337,7 @@ static void test_a_restore_blocks_a_move_and_ends_with_its_volume(void **state)
 static void test_the_deploy_of_a_stack_starts_the_restores_held_for_it(void **state)
 {
     struct world *w = *state;
-    struct offsite_restore row = restore_of(DATA);
+    struct data_operation row = restore_of(DATA);
     row.phase = RESTORE_HELD;
     row.stack = "app";
     assert_int_equal(create(w, row, 0), 0);
@@ -359,11 +359,11 @@ static void test_a_slot_volume_is_restored_under_the_name_that_its_task_mounts(v
     finish(w, first, 2);
     const int64_t second = start_task(w, "app.web", 1, 3);
     cleanup_free char *moved = slot_volume_name("app", "web", 1, second, "/x");
-    struct offsite_restore row = restore_of(item);
+    struct data_operation row = restore_of(item);
     row.fresh = true;
     assert_int_equal(create(w, row, 0), 0);
     assert_waiting(w, "web");
-    offsite_restore_place(w->store, &row, &where);
+    data_operation_place(w->store, &row, &where);
     assert_int_equal(where.node_id, 3);
     assert_string_equal(where.storage, moved);
 }
@@ -372,7 +372,7 @@ static void test_invalid_restores_are_refused(void **state)
 {
     struct world *w = *state;
     char *entries[] = {"..", "a/../b", "/a", "a/", "./a"};
-    struct offsite_restore row = restore_of(DATA);
+    struct data_operation row = restore_of(DATA);
     for (size_t i = 0; i < ARRAY_SIZE(entries); i++) {
         row.entry = entries[i];
         assert_int_equal(create(w, row, 0), ERR_INVALID);

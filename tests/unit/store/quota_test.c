@@ -4,8 +4,8 @@
 
 #include "store/quota/quota_demand.h"
 #include "store/quota/quota_division.h"
+#include "store/quota/quota_rooms.h"
 #include "store/quota/quota_scope.h"
-#include "store/quota/room_to_move_task.h"
 
 #define MIB(n) ((int64_t)(n) << 20)
 
@@ -144,7 +144,7 @@ static struct change_result create_token(struct world *w, char *name, char *stac
 static size_t count_quotas(struct world *w, const char *stack)
 {
     cleanup_of(quota_cover) struct quota_cover cover;
-    quota_cover_get(w->store, stack, &cover);
+    quota_scope_cover_get(w->store, stack, &cover);
     return cover.quotas_n;
 }
 
@@ -197,7 +197,7 @@ static int64_t claim(struct world *w, int64_t id, int64_t node_id, int64_t wante
     struct quota_claim one = {id, .wanted = {.memory_bytes = wanted, .used_bytes = used}};
     must(w, CHANGE_QUOTA_CLAIM, &(struct change_quota_claim){node_id, &one, 1});
     assert_int_equal(store_get(w->store, TABLE_STACK_QUOTA, id, &quota), 0);
-    return quota_grant_of(&quota, node_id)->memory_bytes;
+    return quota_scope_grant_of(&quota, node_id)->memory_bytes;
 }
 
 static void a_node_gets_only_what_the_others_gave_back(void **state)
@@ -229,7 +229,7 @@ static int64_t memory_part(struct world *w, int64_t id, int64_t node_id)
 {
     cleanup_of(stack_quota) struct stack_quota quota = {0};
     assert_int_equal(store_get(w->store, TABLE_STACK_QUOTA, id, &quota), 0);
-    return quota_node_part(w->store, &quota, node_id).limits.memory_bytes;
+    return quota_division_node_part(w->store, &quota, node_id).limits.memory_bytes;
 }
 
 static void limits_that_fill_the_quota_are_all_granted(void **state)
@@ -289,7 +289,7 @@ static void parts_never_exceed_the_total(void **state)
                                                .unlimited = random[9 + i] % 2};
             used += sharers[i].used;
         }
-        quota_divide(total, sharers, 3);
+        quota_division_run(total, sharers, 3);
         for (size_t i = 0; i < 3; i++) {
             sum += sharers[i].part;
             assert_true(used > total || sharers[i].part >= sharers[i].used);

@@ -3,7 +3,7 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/err.h"
-#include "base/record/record_scan.h"
+#include "base/record/scan.h"
 #include "random_record.h"
 #include "store/change.h"
 

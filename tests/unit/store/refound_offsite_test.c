@@ -4,8 +4,8 @@
 
 #include "base/base.h"
 #include "store/apply/refound/refound.h"
+#include "store/offsite/data_operation.h"
 #include "store/offsite/offsite_images.h"
-#include "store/offsite/offsite_restores.h"
 #include "store/offsite/restored_cluster.h"
 #include "store/replication/replication.h"
 #include "tests/unit/texts.h"
@@ -112,15 +112,15 @@ static void release(struct world *w)
 
 static bool is_restored(enum offsite_kind kind, const char *destination)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
-    cleanup_free char *name = offsite_restore_name(kind, destination);
+    cleanup_of(data_operation) struct data_operation row = {0};
+    cleanup_free char *name = data_operation_name(kind, destination);
     return store_find(restored, TABLE_OFFSITE_RESTORE, name, &row) == 0 &&
            row.phase == RESTORE_HELD && row.fresh && str_equal(row.target, "vault");
 }
 
 static void assert_note(const char *text)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     assert_int_equal(restored_cluster_find(restored, &row), 0);
     if (!strstr(row.note, text))
         fail_msg("no \"%s\" in: %s", text, row.note);
@@ -194,7 +194,7 @@ static void a_volume_is_restored_on_any_node_also_from_a_backup_newer_than_the_s
     RESTORE_ON((struct world *)*state, "n2");
     assert_true(is_restored(OFFSITE_VOLUME, "app_data"));
     assert_home("app_data", 0, "");
-    assert_false(storage_is_marked(restored, "n2", "app_data"));
+    assert_false(storage_mark_exists(restored, "n2", "app_data"));
 }
 
 static void a_volume_that_held_data_and_has_no_backup_waits(void **state)
@@ -206,7 +206,7 @@ static void a_volume_that_held_data_and_has_no_backup_waits(void **state)
     assert_note("have no backup, so tasks wait: app_data.");
     RESTORE_ON(w, "n2");
     assert_home("app_data", 1, "");
-    assert_true(storage_is_marked(restored, "n2", "app_data"));
+    assert_true(storage_mark_exists(restored, "n2", "app_data"));
 }
 
 static void a_volume_that_never_held_data_starts_empty(void **state)
@@ -223,7 +223,7 @@ static void an_excluded_volume_starts_empty_and_is_named(void **state)
     RESTORE_ON((struct world *)*state, "n2");
     assert_false(is_restored(OFFSITE_VOLUME, "app_data"));
     assert_home("app_data", 0, "");
-    assert_false(storage_is_marked(restored, "n2", "app_data"));
+    assert_false(storage_mark_exists(restored, "n2", "app_data"));
     assert_note("start without their data: app_data.");
 }
 
@@ -233,7 +233,7 @@ static void a_project_directory_becomes_a_volume_that_waits_without_a_backup(voi
     run_with_volume(w, (struct deploy_volume){.folder = "/home/app/data", .home = "n2"},
                     "/home/app/data");
     RESTORE_ON(w, "n2");
-    assert_true(storage_is_marked(restored, "n2", "app_data"));
+    assert_true(storage_mark_exists(restored, "n2", "app_data"));
     add_backup(OFFSITE_VOLUME, "app_data", 1);
     RESTORE_ON(w, "a");
     assert_true(is_restored(OFFSITE_VOLUME, "app_data"));
@@ -244,7 +244,7 @@ static void a_project_directory_becomes_a_volume_that_waits_without_a_backup(voi
 static void advance(struct world *w, enum offsite_restore_operation operation,
                     enum offsite_restore_phase phase)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     assert_int_equal(store_find(w->store, TABLE_OFFSITE_RESTORE, "volume/app_data", &row), 0);
     row.phase = phase;
     must(w, CHANGE_OFFSITE_RESTORE,
@@ -293,7 +293,7 @@ static void a_replicated_volume_keeps_one_copy_on_a_single_node_and_says_so(void
 {
     struct world *w = *state;
     cleanup_of(volume) struct volume volume = restore_replicated(w, 1);
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     assert_false(volume_is_replicated(&volume));
     assert_int_equal(volume.copies, 0);
     assert_int_equal(store_find(w->store, TABLE_OFFSITE_RESTORE, "volume/app_data", &row), 0);
@@ -389,12 +389,12 @@ a_global_service_is_stopped_if_new_node_names_would_leave_it_without_its_data(vo
     int64_t rows = store_count(w->store, TABLE_OFFSITE_RESTORE);
     must(w, CHANGE_OFFSITE_RESTORE,
          &(struct change_offsite_restore){.restores =
-                                              &(struct offsite_restore){.kind = OFFSITE_VOLUME,
-                                                                        .source = "app_data@n1",
-                                                                        .destination = "app_data@a",
-                                                                        .target = "vault",
-                                                                        .snapshot = "abcd",
-                                                                        .phase = RESTORE_FETCHING},
+                                              &(struct data_operation){.kind = OFFSITE_VOLUME,
+                                                                       .source = "app_data@n1",
+                                                                       .destination = "app_data@a",
+                                                                       .target = "vault",
+                                                                       .snapshot = "abcd",
+                                                                       .phase = RESTORE_FETCHING},
                                           .restores_n = 1});
     assert_int_equal(store_count(w->store, TABLE_OFFSITE_RESTORE), rows); /* none waits for n1 */
 }

@@ -121,12 +121,12 @@ static void break_volumes(int invariant)
 static void put_move(char *name, int64_t node_id)
 {
     row_put(store, TABLE_OFFSITE_RESTORE,
-            &(struct offsite_restore){.id = NEW_ID + node_id,
-                                      .name = name,
-                                      .origin = ORIGIN_MOVE,
-                                      .phase = RESTORE_FETCHING,
-                                      .group = 1,
-                                      .node_id = node_id});
+            &(struct data_operation){.id = NEW_ID + node_id,
+                                     .name = name,
+                                     .origin = ORIGIN_MOVE,
+                                     .phase = RESTORE_FETCHING,
+                                     .group = 1,
+                                     .node_id = node_id});
 }
 
 static void break_invariant(int invariant)

@@ -83,7 +83,7 @@ static void a_volume_with_data_waits_for_its_removed_node_until_it_is_given_up(v
     remove_n2(w);
     assert_int_equal(place(w, "app.db", 1, 3).err.code, ERR_CONFLICT);
     must(w, CHANGE_VOLUME_HOME, &(struct change_volume_home){.name = "app_data"});
-    assert_false(storage_is_marked(w->store, "n2", "app_data"));
+    assert_false(storage_mark_exists(w->store, "n2", "app_data"));
     cleanup_of(volume) struct volume volume = {0};
     assert_int_equal(store_find(w->store, TABLE_VOLUME, "app_data", &volume), 0);
     assert_string_equal(str_or_empty(volume.home_name), "");
@@ -106,7 +106,7 @@ static void a_restore_keeps_the_marks_unless_homes_are_forgotten(void **state)
     run_db(w, STORAGE_MARK_LEVEL);
     mark_data(w);
     struct store *store = restore(w, false);
-    assert_true(storage_is_marked(store, "n2", "app_data"));
+    assert_true(storage_mark_exists(store, "n2", "app_data"));
     assert_int_equal(store_count(store, TABLE_STORAGE_MARK), 1);
     store_free(store);
     store = restore(w, true);
@@ -119,8 +119,8 @@ static void a_backup_of_an_older_release_is_assumed_to_have_had_data(void **stat
     struct world *w = *state;
     run_db(w, 9);
     struct store *store = restore(w, false);
-    assert_true(storage_is_marked(store, "n2", "app_data"));
-    assert_true(storage_is_marked(store, "n2", "/srv/media"));
+    assert_true(storage_mark_exists(store, "n2", "app_data"));
+    assert_true(storage_mark_exists(store, "n2", "/srv/media"));
     assert_int_equal(store_count(store, TABLE_STORAGE_MARK), 2);
     store_free(store);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The sizes of containers. They are measured one by one, since each keeps a node's thread busy. */
-#include "node/frontend/docker/common/internal.h"
+#include "node/frontend/docker/common/docker_internal.h"
 
 static void measure_from(struct docker_request *q, struct docker_container *c);
 
@@ -19,7 +19,8 @@ static void on_diff(struct docker_request *q, const struct err *err, const void 
     struct docker_container *c = arg;
     c->measured = !err;
     c->size_bytes = err ? 0 : diff->size_bytes;
-    docker_call(q, "image.inspect", &(struct image_request){c->info.image, c->node}, on_image, c);
+    docker_request_call(q, "image.inspect", &(struct image_request){c->info.image, c->node},
+                        on_image, c);
 }
 
 static void measure_from(struct docker_request *q, struct docker_container *c)
@@ -28,8 +29,8 @@ static void measure_from(struct docker_request *q, struct docker_container *c)
     while (c < s->all + s->n && !c->info.id) /* its node did not list it */
         c++;
     if (c < s->all + s->n)
-        docker_call(q, "container.diff", &(struct container_request){c->node, c->local}, on_diff,
-                    c);
+        docker_request_call(q, "container.diff", &(struct container_request){c->node, c->local},
+                            on_diff, c);
     else
         s->measured(q, s->all, s->n);
 }
@@ -43,8 +44,8 @@ static void on_listed(struct docker_request *q, const struct docker_container *a
         measure_from(q, q->search->all);
 }
 
-void docker_list_measured(struct docker_request *q, docker_list_cb cb)
+void docker_container_list_measured(struct docker_request *q, docker_list_cb cb)
 {
-    docker_list(q, on_listed); /* which calls back later */
+    docker_container_list_all(q, on_listed); /* which calls back later */
     q->search->measured = cb;
 }

@@ -6,7 +6,7 @@
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_COMMON_ROUTES_H
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_ROUTES_H
 
-#include "node/frontend/docker/common/request.h"
+#include "node/frontend/docker/common/docker_request.h"
 
 /* clang-format off */
 #define DOCKER_TABLES(X) \

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/frontend/docker/common/swarm_id.h"
 
-#include "node/frontend/docker/common/filters.h"
-#include "node/frontend/docker/common/find_container.h"
+#include "node/frontend/docker/common/docker_container.h"
+#include "node/frontend/docker/common/docker_filter.h"
 #include "node/security/auth/visible_rows.h"
 
 struct swarm_id swarm_id(struct daemon *d, enum table table, int64_t number)
 {
     struct swarm_id id;
-    docker_id(d, store_table_type(table)->name, number, id.text);
+    docker_container_id(d, store_table_type(table)->name, number, id.text);
     return id;
 }
 
@@ -16,7 +16,7 @@ struct swarm_id swarm_named_id(struct daemon *d, const char *kind, const char *n
 {
     cleanup_free char *both = str_printf("%s %s", kind, name);
     struct swarm_id id;
-    docker_id(d, both, 0, id.text);
+    docker_container_id(d, both, 0, id.text);
     if (!str_equal(kind, "network"))
         id.text[SWARM_ID_LEN] = '\0';
     return id;
@@ -90,27 +90,28 @@ bool swarm_get(struct docker_request *q, enum table table, void *ret_row)
     struct err err;
     if (swarm_find_for(q->daemon, &q->caller, table, q->name, ret_row, &err) == 0)
         return true;
-    docker_fail(q, &err);
+    docker_request_fail(q, &err);
     return false;
 }
 
 json_t *swarm_object(const char *id, int64_t version, int64_t created_ms, int64_t updated_ms)
 {
     return json_pack("{ss s{sI} so so}", "ID", id, "Version", "Index", (json_int_t)version,
-                     "CreatedAt", docker_time(created_ms), "UpdatedAt",
-                     docker_time(updated_ms ? updated_ms : created_ms));
+                     "CreatedAt", docker_json_time(created_ms), "UpdatedAt",
+                     docker_json_time(updated_ms ? updated_ms : created_ms));
 }
 
 bool swarm_in_sequence(struct docker_request *q, int64_t version)
 {
-    const char *text = docker_query(q, "version");
+    const char *text = docker_request_query(q, "version");
     char *end;
     const long long given = strtoll(text, &end, 10);
     if (!*text || *end)
-        docker_refuse(q, 400, "invalid version '%.40s': expected the object's Version.Index", text);
+        docker_request_refuse(q, 400,
+                              "invalid version '%.40s': expected the object's Version.Index", text);
     else if (given != version) /* clients retry on this status and these words */
-        docker_refuse(q, 500,
-                      "update out of sequence: the object was changed in the meantime; try again");
+        docker_request_refuse(
+            q, 500, "update out of sequence: the object was changed in the meantime; try again");
     else
         return true;
     return false;
@@ -119,9 +120,9 @@ bool swarm_in_sequence(struct docker_request *q, int64_t version)
 bool swarm_filters_known(struct docker_request *q, const char *known)
 {
     struct err err;
-    if (docker_filters_check(q->filters, known, &err) == 0)
+    if (docker_filter_check(q->filters, known, &err) == 0)
         return true;
-    docker_fail(q, &err);
+    docker_request_fail(q, &err);
     return false;
 }
 

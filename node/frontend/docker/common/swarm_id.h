@@ -10,7 +10,7 @@
 #define WHERRY_NODE_FRONTEND_DOCKER_COMMON_SWARM_ID_H
 
 #include "node/common/docker_names.h"
-#include "node/frontend/docker/common/request.h"
+#include "node/frontend/docker/common/docker_request.h"
 
 #define SWARM_STACK_LABEL "com.docker.stack.namespace"
 #define SWARM_LOOSE_STACK "swarm"
@@ -64,7 +64,7 @@ json_t *swarm_object(const char *id, int64_t version, int64_t created_ms, int64_
  * that @q changes. Otherwise answer @q with an error and return false. */
 bool swarm_in_sequence(struct docker_request *q, int64_t version);
 
-/* Return true if the filters of @q pass docker_filters_check() with @known. Otherwise answer @q
+/* Return true if the filters of @q pass docker_filter_check() with @known. Otherwise answer @q
  * with an error and return false. */
 bool swarm_filters_known(struct docker_request *q, const char *known);
 

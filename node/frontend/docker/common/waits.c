@@ -2,8 +2,8 @@
 /* Lets a request wait for the reply of an API method, a change of the state, or a timer. */
 #include "node/api/api.h"
 #include "node/api/callers.h"
-#include "node/frontend/docker/common/internal.h"
-#include "node/frontend/docker/common/read_only_socket.h"
+#include "node/frontend/docker/common/docker_internal.h"
+#include "node/frontend/docker/common/docker_viewer.h"
 #include "node/frontend/docker/docker.h"
 
 #include <utlist.h>
@@ -81,7 +81,7 @@ static void on_due(uv_timer_t *timer)
     if (q->caller.token.id != 0 &&
         (!caller_is_valid(q->daemon->store, &q->caller, daemon_now_ms(q->daemon)) ||
          (w->step && callers_check_state(q->daemon, &stale) < 0)))
-        docker_abort(q);
+        docker_request_abort(q);
     else if (w->step)
         w->step(w->request);
     else if (w->err.code != 0)
@@ -90,7 +90,7 @@ static void on_due(uv_timer_t *timer)
         w->cb(w->request, NULL, w->reply, w->arg);
 }
 
-void docker_after(struct docker_request *q, uint64_t tables, int64_t ms, docker_step_cb cb)
+void docker_request_after(struct docker_request *q, uint64_t tables, int64_t ms, docker_step_cb cb)
 {
     struct docker_wait *w = wait_new(q);
     w->tables = tables;
@@ -119,8 +119,8 @@ static void on_reply(struct api_call *c, const struct reply *reply)
     uv_timer_start(&w->timer, on_due, 0, 0);
 }
 
-void docker_call(struct docker_request *q, const char *verb, const void *request,
-                 docker_reply_cb cb, void *arg)
+void docker_request_call(struct docker_request *q, const char *verb, const void *request,
+                         docker_reply_cb cb, void *arg)
 {
     const struct verb *known = api_verb(verb);
     cleanup_buf struct buf body = BUF_INIT;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `docker commit`. */
-#include "node/frontend/docker/common/events.h"
-#include "node/frontend/docker/common/find_container.h"
+#include "node/frontend/docker/common/docker_container.h"
+#include "node/frontend/docker/common/docker_event.h"
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/container/container.h"
-#include "node/frontend/docker/image/cluster_images.h"
-#include "node/frontend/docker/image/commit_change_option.h"
+#include "node/frontend/docker/container/container_internal.h"
+#include "node/frontend/docker/image/commit_changes.h"
+#include "node/frontend/docker/image/docker_catalog.h"
 #include "store/level.h"
 
 enum {
@@ -27,10 +27,10 @@ static void copy_config(const json_t *from, json_t *to)
 {
     json_auto_t *copy = json_object();
     for (size_t i = 0; i < ARRAY_SIZE(config_keys); i++)
-        if (is_set(docker_get(from, config_keys[i])))
+        if (is_set(docker_json_get(from, config_keys[i])))
             json_object_set_new(copy, config_keys[i],
-                                json_deep_copy(docker_get(from, config_keys[i])));
-    json_t *health = docker_get(copy, "Healthcheck"), *value;
+                                json_deep_copy(docker_json_get(from, config_keys[i])));
+    json_t *health = docker_json_get(copy, "Healthcheck"), *value;
     const char *key;
     void *next;
     json_object_foreach_safe(health, next, key, value) if (!is_set(value))
@@ -47,24 +47,26 @@ static json_t *config_of(const struct docker_request *q, bool whole)
     const struct spec *spec = &q->container->spec;
     json_auto_t *shown = docker_config_show(spec);
     json_t *labels = json_object();
-    json_t *config = json_pack(
-        "{so so so so}", "Env", docker_strings(spec->environment, spec->environment_n), "Labels",
-        labels, "User", docker_text(spec->user), "WorkingDir", docker_text(spec->working_dir));
+    json_t *config = json_pack("{so so so so}", "Env",
+                               docker_json_strings(spec->environment, spec->environment_n),
+                               "Labels", labels, "User", docker_json_text(spec->user), "WorkingDir",
+                               docker_json_text(spec->working_dir));
     for (size_t i = 0; i < spec->labels_n; i++)
         if (!str_starts(spec->labels[i].key, "wherry."))
-            json_object_set_new(labels, spec->labels[i].key, docker_text(spec->labels[i].value));
+            json_object_set_new(labels, spec->labels[i].key,
+                                docker_json_text(spec->labels[i].value));
     if (spec->entrypoint_n > 0)
         json_object_set_new(config, "Entrypoint",
-                            docker_strings(spec->entrypoint, spec->entrypoint_n));
+                            docker_json_strings(spec->entrypoint, spec->entrypoint_n));
     if (spec->command_n > 0 || spec->entrypoint_n > 0)
-        json_object_set_new(config, "Cmd", docker_strings(spec->command, spec->command_n));
+        json_object_set_new(config, "Cmd", docker_json_strings(spec->command, spec->command_n));
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
-        json_t *value = docker_get(q->body, keys[i]);
+        json_t *value = docker_json_get(q->body, keys[i]);
         if (json_is_array(value) || json_string_length(value) > 0)
             json_object_set(config, keys[i], value);
     }
-    json_array_extend(json_object_get(config, "Env"), docker_get(q->body, "Env"));
-    json_object_update(labels, docker_get(q->body, "Labels"));
+    json_array_extend(json_object_get(config, "Env"), docker_json_get(q->body, "Env"));
+    json_object_update(labels, docker_json_get(q->body, "Labels"));
     if (whole) {
         copy_config(shown, config);
         copy_config(q->body, config);
@@ -77,22 +79,23 @@ static void read_config(json_t *config, struct container_commit_request *r)
     json_auto_t *rest = json_object();
     const char *key;
     json_t *value;
-    docker_read_strings(docker_get(config, "Entrypoint"), &r->entrypoint, &r->entrypoint_n);
-    docker_read_strings(docker_get(config, "Cmd"), &r->command, &r->command_n);
-    docker_read_strings(docker_get(config, "Env"), &r->env, &r->env_n);
-    json_object_foreach (docker_get(config, "Labels"), key, value)
+    docker_json_read_strings(docker_json_get(config, "Entrypoint"), &r->entrypoint,
+                             &r->entrypoint_n);
+    docker_json_read_strings(docker_json_get(config, "Cmd"), &r->command, &r->command_n);
+    docker_json_read_strings(docker_json_get(config, "Env"), &r->env, &r->env_n);
+    json_object_foreach (docker_json_get(config, "Labels"), key, value)
         LIST_ADD(r->labels) = str_printf("%s=%s", key, str_or_empty(json_string_value(value)));
     for (size_t i = 0; i < ARRAY_SIZE(config_keys); i++)
-        json_object_set(rest, config_keys[i], docker_get(config, config_keys[i]));
+        json_object_set(rest, config_keys[i], docker_json_get(config, config_keys[i]));
     r->config = is_set(rest) ? json_dumps(rest, JSON_COMPACT) : NULL;
 }
 
 static void answer(struct docker_request *q)
 {
     const struct docker_catalog *c = q->state;
-    json_auto_t *actor = docker_container_actor(q);
+    json_auto_t *actor = docker_event_actor(q);
     docker_event(q, "container", "commit", q->container->task.stack, actor);
-    docker_answer(q, 201, json_pack("{ss}", "Id", c->transfer.digest));
+    docker_request_answer(q, 201, json_pack("{ss}", "Id", c->transfer.digest));
 }
 
 static void committed(struct docker_request *q)
@@ -106,34 +109,35 @@ static void commit_found(struct docker_request *q)
     bool whole = store_level(q->daemon->store) >= CONFIG_LEVEL;
     json_auto_t *config = config_of(q, whole);
     struct err err;
-    if (docker_apply_changes(q, config, &err) < 0)
-        return docker_fail(q, &err);
+    if (commit_changes_apply(q, config, &err) < 0)
+        return docker_request_fail(q, &err);
     cleanup_of(container_commit_request) struct container_commit_request r = {
         .node = str_copy(q->container->node),
         .container = str_copy(q->container->local),
         .name = str_copy(docker_catalog_name_at(c, 0)),
-        .author = str_copy(docker_query(q, "author")),
-        .message = str_copy(docker_query(q, "comment")),
-        .no_pause = *docker_query(q, "pause") && !docker_flag(q, "pause"),
-        .entrypoint_set = docker_get(config, "Entrypoint") != NULL,
-        .command_set = docker_get(config, "Cmd") != NULL,
-        .working_dir = str_copy(docker_string(config, "WorkingDir")),
-        .user = str_copy(docker_string(config, "User"))};
+        .author = str_copy(docker_request_query(q, "author")),
+        .message = str_copy(docker_request_query(q, "comment")),
+        .no_pause = *docker_request_query(q, "pause") && !docker_request_flag(q, "pause"),
+        .entrypoint_set = docker_json_get(config, "Entrypoint") != NULL,
+        .command_set = docker_json_get(config, "Cmd") != NULL,
+        .working_dir = str_copy(docker_json_string(config, "WorkingDir")),
+        .user = str_copy(docker_json_string(config, "User"))};
     read_config(config, &r);
     if (r.config && !whole)
-        return docker_refuse(q, 501,
-                             "changing EXPOSE, VOLUME, HEALTHCHECK, STOPSIGNAL or ONBUILD requires "
-                             "version 0.10 on all nodes: run 'wherry machine upgrade'");
+        return docker_request_refuse(
+            q, 501,
+            "changing EXPOSE, VOLUME, HEALTHCHECK, STOPSIGNAL or ONBUILD requires "
+            "version 0.10 on all nodes: run 'wherry machine upgrade'");
     str_fill(c->transfer.node, sizeof(c->transfer.node), r.node);
-    docker_container_job(q, "container.commit", &r, committed);
+    docker_transfer_job(q, "container.commit", &r, committed);
 }
 
 static void commit(struct docker_request *q)
 {
-    const char *repository = docker_query(q, "repo");
+    const char *repository = docker_request_query(q, "repo");
     docker_catalog_new(q);
-    if (docker_catalog_name(q, *repository ? repository : NULL, docker_query(q, "tag")))
-        docker_find(q, docker_query(q, "container"), commit_found);
+    if (docker_catalog_name(q, *repository ? repository : NULL, docker_request_query(q, "tag")))
+        docker_container_find(q, docker_request_query(q, "container"), commit_found);
 }
 
 const struct docker_route docker_commit_routes[] = {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/frontend/docker/container/compose_client.h"
 
-#include "node/frontend/docker/container/container.h"
+#include "node/frontend/docker/container/container_internal.h"
 
 #define COMPOSE_PREFIX "com.docker.compose."
 
@@ -19,8 +19,8 @@ static const char *listed_project(const struct docker_request *q)
 {
     const json_t *filter;
     JSON_EACH (filter, json_object_get(q->filters, "label"))
-        if (str_starts(docker_string(filter, ""), COMPOSE_PREFIX "project="))
-            return docker_string(filter, "") + strlen(COMPOSE_PREFIX "project=");
+        if (str_starts(docker_json_string(filter, ""), COMPOSE_PREFIX "project="))
+            return docker_json_string(filter, "") + strlen(COMPOSE_PREFIX "project=");
     return NULL;
 }
 
@@ -50,9 +50,10 @@ bool compose_client_refuse(struct docker_request *q)
     const char *stack = q->container->task.stack;
     if (!belongs_to_service(q->container) || !is_from_compose(q))
         return false;
-    docker_refuse(q, 409,
-                  "%s is a Wherry stack: use 'wherry stop %s' for stop, 'wherry rm %s' for down, "
-                  "and 'wherry deploy' for up",
-                  stack, stack, stack);
+    docker_request_refuse(
+        q, 409,
+        "%s is a Wherry stack: use 'wherry stop %s' for stop, 'wherry rm %s' for down, "
+        "and 'wherry deploy' for up",
+        stack, stack, stack);
     return true;
 }

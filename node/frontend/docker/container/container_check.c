@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/frontend/docker/container/container_check.h"
 
-#include "node/frontend/docker/container/container.h"
+#include "node/frontend/docker/container/container_internal.h"
 #include "runtime/bundle/machine.h"
 #include "store/level.h"
 
@@ -13,16 +13,16 @@ static bool is_one_of(const char *word, const char *list)
 
 static int check_values(const json_t *host, struct err *err)
 {
-    const char *isolation = docker_string(host, "Isolation");
-    const char *driver = docker_string(host, "VolumeDriver");
-    json_t *storage = docker_get(host, "StorageOpt");
+    const char *isolation = docker_json_string(host, "Isolation");
+    const char *driver = docker_json_string(host, "VolumeDriver");
+    json_t *storage = docker_json_get(host, "StorageOpt");
     if (*isolation && !str_equal(isolation, "default"))
         return err_set(err, ERR_INVALID, "invalid isolation '%.40s' on Linux", isolation);
     if (*driver && !str_equal(driver, "local"))
         return err_set(err, ERR_INVALID, "volume driver '%.60s' not found: only local is supported",
                        driver);
-    if (docker_int(host, "NanoCpus") > 0 &&
-        (docker_int(host, "CpuQuota") > 0 || docker_int(host, "CpuPeriod") > 0))
+    if (docker_json_int(host, "NanoCpus") > 0 &&
+        (docker_json_int(host, "CpuQuota") > 0 || docker_json_int(host, "CpuPeriod") > 0))
         return err_set(err, ERR_INVALID,
                        "--cpus cannot be combined with --cpu-quota or --cpu-period");
     for (void *at = json_object_iter(storage); at; at = json_object_iter_next(storage, at))
@@ -35,8 +35,8 @@ static int check_values(const json_t *host, struct err *err)
 /* For other drivers there is a warning already. */
 static int check_log_options(const json_t *host, json_t *warnings, struct err *err)
 {
-    json_t *options = docker_get(host, "LogConfig.Config");
-    if (!is_one_of(docker_string(host, "LogConfig.Type"), "  json-file local "))
+    json_t *options = docker_json_get(host, "LogConfig.Config");
+    if (!is_one_of(docker_json_string(host, "LogConfig.Type"), "  json-file local "))
         return 0;
     for (void *at = json_object_iter(options); at; at = json_object_iter_next(options, at)) {
         const char *key = json_object_iter_key(at);
@@ -53,14 +53,14 @@ static int check_links(struct docker_request *q, const struct spec *spec, struct
 {
     if (spec->networks_n != 1 || !docker_attachment(spec, SOLO_NETWORK))
         return 0;
-    const json_t *item, *links = docker_get(q->body, "HostConfig.Links");
+    const json_t *item, *links = docker_json_get(q->body, "HostConfig.Links");
     JSON_EACH (item, links) {
-        const char *text = docker_string(item, ""); /* "CONTAINER[:ALIAS]" */
+        const char *text = docker_json_string(item, ""); /* "CONTAINER[:ALIAS]" */
         if (!json_is_string(item))
             continue; /* refused with the other type errors */
         cleanup_free char *name = str_printf("%.*s", (int)strcspn(text, ":"), text);
         struct docker_container other;
-        if (docker_find_now(q, name, &other, err) < 0)
+        if (docker_container_find_now(q, name, &other, err) < 0)
             return err_wrap(err, "link");
         docker_container_release(&other);
     }
@@ -100,7 +100,7 @@ static void discard_tuning(const struct runtime *rt, struct container_options *o
  * Docker's send its full ones. */
 static void warn_of_isolation(const json_t *host, struct container_options *o, json_t *warnings)
 {
-    const json_t *masked = docker_get(host, "MaskedPaths");
+    const json_t *masked = docker_json_get(host, "MaskedPaths");
     if (json_is_array(masked) && json_array_size(masked) == 0 && !o->privileged)
         json_array_append_new(warnings, json_string("Wherry ignores systempaths=unconfined"));
     if (str_equal(o->ipc, "none")) {
@@ -121,10 +121,10 @@ static void discard_unset_env(struct store *store, struct container_options *o, 
     }
 }
 
-int docker_container_check(struct docker_request *q, struct spec *spec, json_t *warnings,
-                           struct err *err)
+int container_check_request(struct docker_request *q, struct spec *spec, json_t *warnings,
+                            struct err *err)
 {
-    const json_t *host = docker_get(q->body, "HostConfig");
+    const json_t *host = docker_json_get(q->body, "HostConfig");
     if (check_values(host, err) < 0 || check_log_options(host, warnings, err) < 0 ||
         check_links(q, spec, err) < 0)
         return err->code;

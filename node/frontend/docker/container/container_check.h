@@ -7,13 +7,13 @@
 #ifndef WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_CONTAINER_CHECK_H
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_CONTAINER_CHECK_H
 
-#include "node/frontend/docker/common/request.h"
+#include "node/frontend/docker/common/docker_request.h"
 
 /* Check the body of the create request @q, from which @spec was read. As in Docker, tuning that
  * this node's kernel lacks is removed from @spec, with a line in the JSON array @warnings. Returns
  * 0, ERR_INVALID for a bad value, or ERR_NOTFOUND if the request refers to something that does not
  * exist. */
-int docker_container_check(struct docker_request *q, struct spec *spec, json_t *warnings,
-                           struct err *err);
+int container_check_request(struct docker_request *q, struct spec *spec, json_t *warnings,
+                            struct err *err);
 
 #endif

@@ -6,13 +6,13 @@
  * A container of `docker run` shows what its client sent. A task has only its spec, so the fields
  * that Docker spells differently are translated back for it.
  */
-#include "base/container/signals.h"
+#include "base/container/container_signal.h"
 #include "base/fs/path_normalize.h"
 #include "base/list.h"
-#include "node/api/container/api_docker_run.h"
-#include "node/frontend/docker/container/container.h"
-#include "node/frontend/docker/container/container_devices.h"
-#include "node/frontend/docker/container/disconnect_removed_network.h"
+#include "node/api/container/docker_run.h"
+#include "node/frontend/docker/container/container_internal.h"
+#include "node/frontend/docker/container/docker_devices.h"
+#include "node/frontend/docker/container/removed_network.h"
 
 #include <ctype.h>
 #include <strings.h>
@@ -49,9 +49,9 @@ struct config_field {
 
 static void read_copy(struct config_reading *r, const struct config_field *f)
 {
-    const json_t *value = docker_get(r->body, f->path);
+    const json_t *value = docker_json_get(r->body, f->path);
     void *at = (char *)r->spec + f->offset, *count = (char *)r->spec + f->count_offset;
-    swarm_expect_strings(r->body, f->path, r->err);
+    swarm_json_expect_strings(r->body, f->path, r->err);
     if (f->kind == FIELD_KIND_STRING && json_is_string(value))
         *(char **)at = str_copy(json_string_value(value));
     else if (f->kind == FIELD_KIND_INT && json_is_integer(value))
@@ -59,9 +59,9 @@ static void read_copy(struct config_reading *r, const struct config_field *f)
     else if (f->kind == FIELD_KIND_BOOL && json_is_boolean(value))
         *(bool *)at = json_is_true(value);
     else if (f->kind == FIELD_KIND_STRINGS && (json_is_array(value) || json_is_string(value)))
-        docker_read_strings(value, at, count);
+        docker_json_read_strings(value, at, count);
     else if (f->kind == FIELD_KIND_LIST && json_is_object(value))
-        docker_read_pairs(value, at, count);
+        docker_json_read_pairs(value, at, count);
     else if (value)
         err_set(r->err, ERR_INVALID, "invalid JSON: %s has the wrong type", f->path);
 }
@@ -70,19 +70,19 @@ static json_t *show_copy(const struct spec *spec, const struct config_field *f)
 {
     const void *at = (const char *)spec + f->offset, *count = (const char *)spec + f->count_offset;
     if (f->kind == FIELD_KIND_STRING)
-        return docker_text(*(char *const *)at);
+        return docker_json_text(*(char *const *)at);
     if (f->kind == FIELD_KIND_INT)
         return json_integer(*(const int64_t *)at);
     if (f->kind == FIELD_KIND_BOOL)
         return json_boolean(*(const bool *)at);
     if (f->kind == FIELD_KIND_STRINGS)
-        return docker_strings(*(char **const *)at, *(const size_t *)count);
-    return docker_pairs(*(struct pair *const *)at, *(const size_t *)count);
+        return docker_json_strings(*(char **const *)at, *(const size_t *)count);
+    return docker_json_pairs(*(struct pair *const *)at, *(const size_t *)count);
 }
 
 static void read_ignored(struct config_reading *r, const struct config_field *f)
 {
-    if (*docker_string(r->body, f->path) || docker_int(r->body, f->path))
+    if (*docker_json_string(r->body, f->path) || docker_json_int(r->body, f->path))
         json_array_append_new(r->warnings,
                               json_sprintf("Wherry ignores %s", strchr(f->path, '.') + 1));
 }
@@ -92,19 +92,19 @@ static void read_ignored(struct config_reading *r, const struct config_field *f)
 static void read_directory(struct config_reading *r, const struct config_field *f)
 {
     (void)f;
-    path_resolve_dots(r->spec->working_dir);
+    path_normalize(r->spec->working_dir);
 }
 
 /* The last value of a name counts. A name alone unsets the variable. */
 static void read_environment(struct config_reading *r, const struct config_field *f)
 {
-    const json_t *list = docker_get(r->body, f->path);
+    const json_t *list = docker_json_get(r->body, f->path);
     json_auto_t *last = json_object();
-    swarm_expect_strings(r->body, f->path, r->err);
+    swarm_json_expect_strings(r->body, f->path, r->err);
     if (list && !json_is_array(list))
         err_set(r->err, ERR_INVALID, "invalid JSON: %s has the wrong type", f->path);
     for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *text = docker_string(json_array_get(list, i), "");
+        const char *text = docker_json_string(json_array_get(list, i), "");
         if (*text)
             json_object_setn(last, text, strcspn(text, "="), json_array_get(list, i));
     }
@@ -120,30 +120,30 @@ static void read_environment(struct config_reading *r, const struct config_field
 static json_t *show_environment(const struct spec *spec, const struct config_field *f)
 {
     (void)f;
-    json_t *list = docker_strings(spec->environment, spec->environment_n);
+    json_t *list = docker_json_strings(spec->environment, spec->environment_n);
     for (size_t i = 0; i < spec->options.unset_env_n; i++)
-        json_array_append_new(list, docker_text(spec->options.unset_env[i]));
+        json_array_append_new(list, docker_json_text(spec->options.unset_env[i]));
     return list;
 }
 
 static void read_health(struct config_reading *r, const struct config_field *f)
 {
-    const json_t *given = docker_get(r->body, f->path);
+    const json_t *given = docker_json_get(r->body, f->path);
     struct health_spec *health = &r->spec->health;
-    const json_t *test = swarm_list(given, "Test", r->err);
-    const char *kind = swarm_text(json_array_get(test, 0), "", r->err);
+    const json_t *test = swarm_json_list(given, "Test", r->err);
+    const char *kind = swarm_json_text(json_array_get(test, 0), "", r->err);
     health->image_check = str_equal(kind, "NONE") ? IMAGE_CHECK_OFF : IMAGE_CHECK_ON;
     if (str_equal(kind, "CMD-SHELL")) {
         LIST_ADD(health->test) = str_copy("/bin/sh");
         LIST_ADD(health->test) = str_copy("-c");
     }
     for (size_t i = 1; i < json_array_size(test) && str_starts(kind, "CMD"); i++)
-        LIST_ADD(health->test) = str_copy(swarm_text(json_array_get(test, i), "", r->err));
-    health->interval_ms = swarm_number(given, "Interval", r->err) / NS_PER_MS;
-    health->timeout_ms = swarm_number(given, "Timeout", r->err) / NS_PER_MS;
-    health->start_period_ms = swarm_number(given, "StartPeriod", r->err) / NS_PER_MS;
-    health->start_interval_ms = swarm_number(given, "StartInterval", r->err) / NS_PER_MS;
-    health->retries = swarm_number(given, "Retries", r->err);
+        LIST_ADD(health->test) = str_copy(swarm_json_text(json_array_get(test, i), "", r->err));
+    health->interval_ms = swarm_json_number(given, "Interval", r->err) / NS_PER_MS;
+    health->timeout_ms = swarm_json_number(given, "Timeout", r->err) / NS_PER_MS;
+    health->start_period_ms = swarm_json_number(given, "StartPeriod", r->err) / NS_PER_MS;
+    health->start_interval_ms = swarm_json_number(given, "StartInterval", r->err) / NS_PER_MS;
+    health->retries = swarm_json_number(given, "Retries", r->err);
 }
 
 /* A check that runs is shown with its results (container_health.c). */
@@ -157,7 +157,7 @@ static json_t *show_health(const struct spec *spec, const struct config_field *f
 
 static void read_signal(struct config_reading *r, const struct config_field *f)
 {
-    const char *name = swarm_text(r->body, f->path, r->err);
+    const char *name = swarm_json_text(r->body, f->path, r->err);
     if (*name)
         r->spec->stop_signal = container_signal_text(name);
 }
@@ -165,13 +165,13 @@ static void read_signal(struct config_reading *r, const struct config_field *f)
 static json_t *show_signal(const struct spec *spec, const struct config_field *f)
 {
     (void)f;
-    return *str_or_empty(spec->stop_signal) ? docker_text(spec->stop_signal) : NULL;
+    return *str_or_empty(spec->stop_signal) ? docker_json_text(spec->stop_signal) : NULL;
 }
 
 static void read_grace(struct config_reading *r, const struct config_field *f)
 {
-    const int64_t s = swarm_number(r->body, f->path, r->err);
-    if (docker_get(r->body, f->path))
+    const int64_t s = swarm_json_number(r->body, f->path, r->err);
+    if (docker_json_get(r->body, f->path))
         r->spec->stop_grace_ms = s == 0 ? 1 : (s < 0 || s > STOP_MAX_S ? STOP_MAX_S : s) * 1000;
 }
 
@@ -183,7 +183,7 @@ static json_t *show_grace(const struct spec *spec, const struct config_field *f)
 
 static void read_init(struct config_reading *r, const struct config_field *f)
 {
-    r->spec->options.init = swarm_flag(r->body, f->path, r->err) ? INIT_YES : INIT_DEFAULT;
+    r->spec->options.init = swarm_json_flag(r->body, f->path, r->err) ? INIT_YES : INIT_DEFAULT;
 }
 
 static json_t *show_init(const struct spec *spec, const struct config_field *f)
@@ -194,7 +194,7 @@ static json_t *show_init(const struct spec *spec, const struct config_field *f)
 
 static void read_remove(struct config_reading *r, const struct config_field *f)
 {
-    r->spec->solo.remove_ms = swarm_flag(r->body, f->path, r->err) ? LINGER_MS : 0;
+    r->spec->solo.remove_ms = swarm_json_flag(r->body, f->path, r->err) ? LINGER_MS : 0;
 }
 
 static json_t *show_remove(const struct spec *spec, const struct config_field *f)
@@ -205,9 +205,9 @@ static json_t *show_remove(const struct spec *spec, const struct config_field *f
 
 static void read_restart(struct config_reading *r, const struct config_field *f)
 {
-    const json_t *policy = swarm_map(r->body, f->path, r->err);
-    const char *name = swarm_text(policy, "Name", r->err);
-    const int64_t retries = swarm_number(policy, "MaximumRetryCount", r->err);
+    const json_t *policy = swarm_json_map(r->body, f->path, r->err);
+    const char *name = swarm_json_text(policy, "Name", r->err);
+    const int64_t retries = swarm_json_number(policy, "MaximumRetryCount", r->err);
     if (r->err->code == 0)
         docker_run_restart_policy(name, retries, &r->spec->restart, r->err);
 }
@@ -237,15 +237,15 @@ int64_t docker_size(const char *text)
 
 void docker_limits_read(const json_t *host, struct resources *limits, struct err *err)
 {
-    int64_t quota = swarm_number(host, "CpuQuota", err),
-            period = swarm_number(host, "CpuPeriod", err);
-    int64_t pids = swarm_number(host, "PidsLimit", err);
+    int64_t quota = swarm_json_number(host, "CpuQuota", err),
+            period = swarm_json_number(host, "CpuPeriod", err);
+    int64_t pids = swarm_json_number(host, "PidsLimit", err);
     if (quota > 0 && quota < INT32_MAX)
         limits->cpu_milli = quota * 1000 / (period > 0 ? period : 100000);
-    if (swarm_number(host, "NanoCpus", err) != 0)
-        limits->cpu_milli = swarm_number(host, "NanoCpus", err) / NS_PER_MS;
-    if (swarm_number(host, "Memory", err) != 0)
-        limits->memory_bytes = swarm_number(host, "Memory", err);
+    if (swarm_json_number(host, "NanoCpus", err) != 0)
+        limits->cpu_milli = swarm_json_number(host, "NanoCpus", err) / NS_PER_MS;
+    if (swarm_json_number(host, "Memory", err) != 0)
+        limits->memory_bytes = swarm_json_number(host, "Memory", err);
     if (pids != 0)
         limits->pids = pids > 0 ? pids : 1 << 22; /* as many as Linux has */
 }
@@ -253,7 +253,7 @@ void docker_limits_read(const json_t *host, struct resources *limits, struct err
 /* Several fields decide each limit, and an update has the same ones. */
 static void read_limits(struct config_reading *r, const struct config_field *f)
 {
-    docker_limits_read(docker_get(r->body, f->path), &r->spec->limits, r->err);
+    docker_limits_read(docker_json_get(r->body, f->path), &r->spec->limits, r->err);
 }
 
 static json_t *show_memory(const struct spec *spec, const struct config_field *f)
@@ -289,8 +289,8 @@ static json_t *show_shm(const struct spec *spec, const struct config_field *f)
 
 static void read_swappiness(struct config_reading *r, const struct config_field *f)
 {
-    const int64_t swappiness = swarm_number(r->body, f->path, r->err);
-    if (docker_get(r->body, f->path) && swappiness >= 0 && swappiness <= 100)
+    const int64_t swappiness = swarm_json_number(r->body, f->path, r->err);
+    if (docker_json_get(r->body, f->path) && swappiness >= 0 && swappiness <= 100)
         r->spec->options.swappiness_set = swappiness + 1;
 }
 
@@ -302,18 +302,18 @@ static json_t *show_swappiness(const struct spec *spec, const struct config_fiel
 
 static void read_storage(struct config_reading *r, const struct config_field *f)
 {
-    const char *size = swarm_text(r->body, f->path, r->err);
+    const char *size = swarm_json_text(r->body, f->path, r->err);
     if (*size)
         r->spec->options.storage_bytes = docker_size(size);
 }
 
 static void read_ulimits(struct config_reading *r, const struct config_field *f)
 {
-    const json_t *list = swarm_list(r->body, f->path, r->err), *item;
+    const json_t *list = swarm_json_list(r->body, f->path, r->err), *item;
     JSON_EACH (item, list)
         LIST_ADD(r->spec->options.ulimits) = (struct ulimit_spec){
-            str_copy(swarm_text(item, "Name", r->err)), swarm_number(item, "Soft", r->err),
-            swarm_number(item, "Hard", r->err)};
+            str_copy(swarm_json_text(item, "Name", r->err)),
+            swarm_json_number(item, "Soft", r->err), swarm_json_number(item, "Hard", r->err)};
 }
 
 static json_t *show_ulimits(const struct spec *spec, const struct config_field *f)
@@ -322,21 +322,22 @@ static json_t *show_ulimits(const struct spec *spec, const struct config_field *
     json_t *list = json_array();
     for (size_t i = 0; i < spec->options.ulimits_n; i++) {
         const struct ulimit_spec *u = &spec->options.ulimits[i];
-        json_array_append_new(list, json_pack("{so sI sI}", "Name", docker_text(u->name), "Soft",
-                                              (json_int_t)u->soft, "Hard", (json_int_t)u->hard));
+        json_array_append_new(list,
+                              json_pack("{so sI sI}", "Name", docker_json_text(u->name), "Soft",
+                                        (json_int_t)u->soft, "Hard", (json_int_t)u->hard));
     }
     return list;
 }
 
 static void read_io(struct config_reading *r, const struct config_field *f)
 {
-    const json_t *list = swarm_list(r->body, f->path, r->err), *item;
+    const json_t *list = swarm_json_list(r->body, f->path, r->err), *item;
     struct io_spec **limits = (void *)((char *)r->spec + f->offset);
     size_t *n = (void *)((char *)r->spec + f->count_offset);
     JSON_EACH (item, list)
         ARRAY_ADD(*limits, *n) = (struct io_spec){
-            str_copy(swarm_text(item, "Path", r->err)),
-            swarm_number(item, docker_get(item, "Rate") ? "Rate" : "Weight", r->err)};
+            str_copy(swarm_json_text(item, "Path", r->err)),
+            swarm_json_number(item, docker_json_get(item, "Rate") ? "Rate" : "Weight", r->err)};
 }
 
 static json_t *show_io(const struct spec *spec, const struct config_field *f)
@@ -346,8 +347,9 @@ static json_t *show_io(const struct spec *spec, const struct config_field *f)
     const char *key = limits == &spec->options.blkio.weights ? "Weight" : "Rate";
     json_t *list = json_array();
     for (size_t i = 0; i < *n; i++)
-        json_array_append_new(list, json_pack("{so sI}", "Path", docker_text((*limits)[i].path),
-                                              key, (json_int_t)(*limits)[i].value));
+        json_array_append_new(list,
+                              json_pack("{so sI}", "Path", docker_json_text((*limits)[i].path), key,
+                                        (json_int_t)(*limits)[i].value));
     return list;
 }
 
@@ -390,9 +392,9 @@ static int read_security_option(const char *text, struct container_options *o, j
 
 static void read_security(struct config_reading *r, const struct config_field *f)
 {
-    const json_t *list = swarm_list(r->body, f->path, r->err), *item;
+    const json_t *list = swarm_json_list(r->body, f->path, r->err), *item;
     JSON_EACH (item, list) {
-        const char *text = swarm_text(item, "", r->err);
+        const char *text = swarm_json_text(item, "", r->err);
         if (r->err->code != 0 ||
             read_security_option(text, &r->spec->options, r->warnings, r->err) < 0)
             return;
@@ -422,17 +424,17 @@ static void read_ipc(struct config_reading *r, const struct config_field *f)
 static json_t *show_ipc(const struct spec *spec, const struct config_field *f)
 {
     (void)f;
-    return docker_text(*str_or_empty(spec->options.ipc) ? spec->options.ipc : "private");
+    return docker_json_text(*str_or_empty(spec->options.ipc) ? spec->options.ipc : "private");
 }
 
 static void read_devices(struct config_reading *r, const struct config_field *f)
 {
-    const json_t *list = swarm_list(r->body, f->path, r->err), *item;
+    const json_t *list = swarm_json_list(r->body, f->path, r->err), *item;
     JSON_EACH (item, list)
         LIST_ADD(r->spec->options.devices) =
-            (struct device_spec){str_copy(swarm_text(item, "PathOnHost", r->err)),
-                                 str_copy(swarm_text(item, "PathInContainer", r->err)),
-                                 str_copy(swarm_text(item, "CgroupPermissions", r->err))};
+            (struct device_spec){str_copy(swarm_json_text(item, "PathOnHost", r->err)),
+                                 str_copy(swarm_json_text(item, "PathInContainer", r->err)),
+                                 str_copy(swarm_json_text(item, "CgroupPermissions", r->err))};
 }
 
 static json_t *show_devices(const struct spec *spec, const struct config_field *f)
@@ -444,24 +446,24 @@ static json_t *show_devices(const struct spec *spec, const struct config_field *
 static void read_requests(struct config_reading *r, const struct config_field *f)
 {
     (void)f;
-    docker_device_requests_read(docker_get(r->body, "HostConfig"), &r->spec->options, r->warnings,
-                                r->err);
+    docker_devices_read_requests(docker_json_get(r->body, "HostConfig"), &r->spec->options,
+                                 r->warnings, r->err);
 }
 
 static json_t *show_requests(const struct spec *spec, const struct config_field *f)
 {
     (void)f;
-    return docker_device_requests_show(&spec->options);
+    return docker_devices_show_requests(&spec->options);
 }
 
 /* --- logs ------------------------------------------------------------------------------------- */
 
 static void read_logging(struct config_reading *r, const struct config_field *f)
 {
-    const json_t *given = swarm_map(r->body, f->path, r->err);
+    const json_t *given = swarm_json_map(r->body, f->path, r->err);
     struct logging_spec *logging = &r->spec->options.logging;
     static const char *const sizes[] = {"max-file", "max-size"};
-    const char *driver = swarm_text(given, "Type", r->err);
+    const char *driver = swarm_json_text(given, "Type", r->err);
     if (str_equal(driver, "none")) {
         logging->driver = str_copy(driver);
         return;
@@ -471,7 +473,8 @@ static void read_logging(struct config_reading *r, const struct config_field *f)
             r->warnings,
             json_sprintf("log driver %s is not supported: logs are stored on the node", driver));
     for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
-        const char *text = swarm_text(swarm_map(given, "Config", r->err), sizes[i], r->err);
+        const char *text =
+            swarm_json_text(swarm_json_map(given, "Config", r->err), sizes[i], r->err);
         int64_t value = docker_size(text);
         if (i == 0 && value > OPTIONS_LOG_FILES_MAX) {
             value = OPTIONS_LOG_FILES_MAX;
@@ -499,7 +502,7 @@ static json_t *show_logging(const struct spec *spec, const struct config_field *
     (void)f;
     const struct logging_spec *logging = &spec->options.logging;
     json_t *options =
-        docker_pairs(logging->options, spec_is_standalone(spec) ? 0 : logging->options_n);
+        docker_json_pairs(logging->options, spec_is_standalone(spec) ? 0 : logging->options_n);
     if (json_object_get(options, "max-size") && logging_number(logging, "max-size") > 0)
         json_object_set_new(options, "max-size", size_text(logging_number(logging, "max-size")));
     return json_pack("{ss so}", "Type", str_equal(logging->driver, "none") ? "none" : "json-file",
@@ -518,7 +521,7 @@ static json_t *show_binds(const struct spec *spec, const struct config_field *f)
             continue;
         cleanup_free char *bind =
             str_printf("%s:%s:%s", m->source, m->target, m->read_only ? "ro" : "rw");
-        json_array_append_new(list, docker_text(bind));
+        json_array_append_new(list, docker_json_text(bind));
     }
     return list;
 }
@@ -537,16 +540,16 @@ static json_t *show_tmpfs(const struct spec *spec, const struct config_field *f)
         for (size_t k = 0; k < t->options_n; k++)
             buf_printf(&text, ",%s", str_or_empty(t->options[k]));
         json_object_set_new(map, str_or_empty(t->target),
-                            docker_text(text.len > 0 ? text.data + 1 : ""));
+                            docker_json_text(text.len > 0 ? text.data + 1 : ""));
     }
     return map;
 }
 
 static void read_hosts(struct config_reading *r, const struct config_field *f)
 {
-    const json_t *list = swarm_list(r->body, f->path, r->err), *item;
+    const json_t *list = swarm_json_list(r->body, f->path, r->err), *item;
     JSON_EACH (item, list) {
-        char *line = str_copy(swarm_text(item, "", r->err)), *gap = strpbrk(line, ":=");
+        char *line = str_copy(swarm_json_text(item, "", r->err)), *gap = strpbrk(line, ":=");
         if (gap)
             *gap = ' ';
         LIST_ADD(r->spec->options.extra_hosts) = line;
@@ -562,7 +565,7 @@ static json_t *show_hosts(const struct spec *spec, const struct config_field *f)
         char *space = strchr(line, ' ');
         if (space)
             *space = ':';
-        json_array_append_new(list, docker_text(line));
+        json_array_append_new(list, docker_json_text(line));
     }
     return list;
 }
@@ -578,8 +581,8 @@ static json_t *show_ports(const struct spec *spec, const struct config_field *f)
         if (!json_object_get(ports, key))
             json_object_set_new(ports, key, json_array());
         json_array_append_new(json_object_get(ports, key),
-                              json_pack("{so so}", "HostIp", docker_text(p->host_ip), "HostPort",
-                                        json_sprintf("%" PRId64, p->published)));
+                              json_pack("{so so}", "HostIp", docker_json_text(p->host_ip),
+                                        "HostPort", json_sprintf("%" PRId64, p->published)));
     }
     return ports;
 }
@@ -729,12 +732,12 @@ json_t *docker_config_show(const struct spec *spec)
                   false, "AttachStderr", false, "ExposedPorts", "Volumes");
     for (const struct config_field *f = fields; f < fields + ARRAY_SIZE(fields); f++) {
         if (f->show && !(f->shows_tasks_only && spec_is_standalone(spec)))
-            swarm_put(config, f->path, f->show(spec, f));
+            swarm_json_put(config, f->path, f->show(spec, f));
         else if (f->is_copied)
-            swarm_put(config, f->path, show_copy(spec, f));
+            swarm_json_put(config, f->path, show_copy(spec, f));
     }
     json_object_del(given, REMOVED_NETWORKS);
-    drop_nulls(docker_get(given, "Healthcheck"));
+    drop_nulls(docker_json_get(given, "Healthcheck"));
     json_object_update_recursive(config, given);
     if (*str_or_empty(spec->options.runtime)) /* an isolation rule may have changed it */
         json_object_set_new(host, "Runtime", json_string(spec->options.runtime));

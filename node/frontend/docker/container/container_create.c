@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* POST /containers/create: find the image on some node, make a spec, have it placed. */
-#include "base/container/signals.h"
+#include "base/container/container_signal.h"
 #include "base/list.h"
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/container/container.h"
 #include "node/frontend/docker/container/container_check.h"
-#include "node/frontend/docker/container/container_mac.h"
+#include "node/frontend/docker/container/container_internal.h"
+#include "node/frontend/docker/container/docker_mac.h"
 #include "node/frontend/docker/swarm/swarm_spec.h"
 #include "node/plan/pin_rules.h"
 
@@ -30,9 +30,9 @@ static void release(struct docker_request *q)
 /* The object at @key of @body, which is made if it is missing. */
 static json_t *object_at(json_t *body, const char *key)
 {
-    if (!docker_get(body, key))
+    if (!docker_json_get(body, key))
         json_object_set_new(body, key, json_object());
-    return docker_get(body, key);
+    return docker_json_get(body, key);
 }
 
 /* Lists show these without asking for the image. */
@@ -43,13 +43,13 @@ static void inherit(json_t *body, const struct image_record *image)
         const char *text = str_or_empty(image->labels[i]);
         size_t len = strcspn(text, "=");
         if (text[len] && !json_object_getn(labels, text, len) && !str_starts(text, "wherry."))
-            json_object_setn_new(labels, text, len, docker_text(text + len + 1));
+            json_object_setn_new(labels, text, len, docker_json_text(text + len + 1));
     }
     for (size_t i = 0; i < image->exposed_n; i++)
         json_object_set_new(exposed, image->exposed[i], json_object());
-    if (!docker_get(body, "StopSignal") &&
+    if (!docker_json_get(body, "StopSignal") &&
         container_signal_number(str_or_empty(image->stop_signal)))
-        json_object_set_new(body, "StopSignal", docker_text(image->stop_signal));
+        json_object_set_new(body, "StopSignal", docker_json_text(image->stop_signal));
 }
 
 /* An entrypoint drops the image's command; [""] is no entrypoint. */
@@ -61,7 +61,7 @@ static int settle_command(const json_t *body, const struct image_record *image, 
             LIST_ADD(spec->command) = str_copy(image->cmd[i]);
     if (spec->entrypoint_n == 1 && !*spec->entrypoint[0])
         free(spec->entrypoint[--spec->entrypoint_n]);
-    if (!docker_get(body, "Entrypoint"))
+    if (!docker_json_get(body, "Entrypoint"))
         for (size_t i = 0; i < image->entrypoint_n; i++)
             LIST_ADD(spec->entrypoint) = str_copy(image->entrypoint[i]);
     spec->entrypoint_set = spec->command_set = true;
@@ -104,10 +104,10 @@ static char *keep_given(const json_t *body)
         "StopTimeout", "AttachStdin", "AttachStdout", "AttachStderr", "MacAddress"};
     json_auto_t *given = json_object();
     for (size_t i = 0; i < ARRAY_SIZE(kept); i++)
-        json_object_set(given, kept[i], docker_get(body, kept[i]));
-    drop_empty(docker_get(given, "HostConfig.LogConfig"));
-    drop_empty(docker_get(given, "HostConfig.RestartPolicy"));
-    drop_empty(docker_get(given, "HostConfig"));
+        json_object_set(given, kept[i], docker_json_get(body, kept[i]));
+    drop_empty(docker_json_get(given, "HostConfig.LogConfig"));
+    drop_empty(docker_json_get(given, "HostConfig.RestartPolicy"));
+    drop_empty(docker_json_get(given, "HostConfig"));
     return json_dumps(given, JSON_COMPACT);
 }
 
@@ -119,11 +119,12 @@ static void on_created(struct docker_request *q, const struct err *err, const vo
     cleanup_of(service) struct service s = {0};
     (void)arg;
     if (err)
-        docker_fail(q, err);
+        docker_request_fail(q, err);
     else if (docker_run_find(q->daemon->store, str_or_empty(made->name), &s) < 0)
-        docker_refuse(q, 409, "the container was created, but was removed in the meantime");
+        docker_request_refuse(q, 409, "the container was created, but was removed in the meantime");
     else
-        docker_answer(q, 201, json_pack("{ss sO}", "Id", s.spec.solo.id, "Warnings", w->warnings));
+        docker_request_answer(q, 201,
+                              json_pack("{ss sO}", "Id", s.spec.solo.id, "Warnings", w->warnings));
 }
 
 /* Create the next volume that has options, or else the container. One that exists is left alone. */
@@ -136,23 +137,23 @@ static void create_next(struct docker_request *q, const struct err *err, const v
     (void)reply;
     (void)arg;
     if (err && err->code != ERR_EXISTS)
-        return docker_fail(q, err);
+        return docker_request_fail(q, err);
     if (!next)
-        return docker_call(q, "container.act", &w->change, on_created, NULL);
+        return docker_request_call(q, "container.act", &w->change, on_created, NULL);
     json_t *options = json_object_iter_value(next);
     cleanup_of(volume_request) struct volume_request r = {
         .volume = str_copy(json_object_iter_key(next)), .row_only = true};
     cleanup_of(volume) struct volume row = {0};
     swarm_volume_options(options, "DriverConfig.Name", "DriverConfig.Options", &r.options,
                          &r.options_n, &invalid);
-    swarm_pairs(options, "Labels", &r.labels, &r.labels_n, &invalid);
+    swarm_json_pairs(options, "Labels", &r.labels, &r.labels_n, &invalid);
     json_object_del(w->volumes, r.volume);
     if (store_find(q->daemon->store, TABLE_VOLUME, r.volume, &row) == 0)
-        docker_after(q, 0, 0, create_rest);
+        docker_request_after(q, 0, 0, create_rest);
     else if (invalid.code)
-        docker_fail(q, &invalid);
+        docker_request_fail(q, &invalid);
     else
-        docker_call(q, "volume.create", &r, create_next, NULL);
+        docker_request_call(q, "volume.create", &r, create_next, NULL);
 }
 
 static void create_rest(struct docker_request *q)
@@ -163,13 +164,13 @@ static void create_rest(struct docker_request *q)
 static void warn_of_networks(struct daemon *d, const json_t *body, const struct spec *spec,
                              json_t *warnings)
 {
-    json_t *endpoints = docker_get(body, "NetworkingConfig.EndpointsConfig");
+    json_t *endpoints = docker_json_get(body, "NetworkingConfig.EndpointsConfig");
     for (void *at = json_object_iter(endpoints); at; at = json_object_iter_next(endpoints, at)) {
         docker_endpoint_warn(json_object_iter_value(at), warnings);
         docker_mac_warn(d, json_object_iter_value(at), spec, warnings);
     }
     docker_mac_warn(d, body, spec, warnings);
-    if (spec->networks_n == 0 && json_object_size(docker_get(body, "HostConfig.PortBindings")))
+    if (spec->networks_n == 0 && json_object_size(docker_json_get(body, "HostConfig.PortBindings")))
         json_array_append_new(warnings,
                               json_string("ports are not published in this network mode"));
 }
@@ -178,7 +179,7 @@ static void create_from(struct docker_request *q, const struct image_record *ima
 {
     struct creating *w = q->state;
     struct spec *spec = &w->change.spec;
-    const char *name = docker_query(q, "name");
+    const char *name = docker_request_query(q, "name");
     struct err err = {0};
     w->found = true;
     inherit(q->body, image);
@@ -186,9 +187,9 @@ static void create_from(struct docker_request *q, const struct image_record *ima
         settle_command(q->body, image, spec, &err) < 0 || settle_image(image, spec, &err) < 0 ||
         docker_mounts_read(q, image, spec, w->volumes, w->warnings, &err) < 0 ||
         docker_networks_read(q, spec, &err) < 0 || docker_shared_read(q, spec, &err) < 0 ||
-        docker_container_check(q, spec, w->warnings, &err) < 0 || err.code) {
+        container_check_request(q, spec, w->warnings, &err) < 0 || err.code) {
         /* At 404 the client would pull the image. */
-        docker_refuse(q, 400, "%s", err.msg);
+        docker_request_refuse(q, 400, "%s", err.msg);
         return;
     }
     warn_of_networks(q->daemon, q->body, spec, w->warnings);
@@ -201,9 +202,10 @@ static void on_image(struct docker_request *q, const struct err *err, const void
 
 static void ask(struct docker_request *q, char *node)
 {
-    cleanup_free char *name = str_copy(docker_string(q->body, "Image"));
+    cleanup_free char *name = str_copy(docker_json_string(q->body, "Image"));
     ((struct creating *)q->state)->asked++;
-    docker_call(q, "image.inspect", &(struct image_request){name, node}, on_image, node ? NULL : q);
+    docker_request_call(q, "image.inspect", &(struct image_request){name, node}, on_image,
+                        node ? NULL : q);
 }
 
 /* An image of another platform counts as missing, so the client pulls the right one. @platform is
@@ -245,7 +247,7 @@ static void on_image(struct docker_request *q, const struct err *err, const void
     size_t n = 0;
     if (w->found)
         return;
-    if (!err && fits_platform(docker_query(q, "platform"), reply)) {
+    if (!err && fits_platform(docker_request_query(q, "platform"), reply)) {
         create_from(q, reply);
         return;
     }
@@ -256,34 +258,34 @@ static void on_image(struct docker_request *q, const struct err *err, const void
             ask(q, nodes[i].name);
     record_free_list(&node_type, nodes, n);
     if (--w->asked == 0)
-        docker_refuse(q, 404, "No such image: %s", docker_string(q->body, "Image"));
+        docker_request_refuse(q, 404, "No such image: %s", docker_json_string(q->body, "Image"));
 }
 
 static void create(struct docker_request *q)
 {
     static const char *const objects[] = {"HostConfig", "ExposedPorts", "Volumes", "Healthcheck",
                                           "NetworkingConfig"};
-    struct creating *w = docker_state(q, sizeof(*w), release);
+    struct creating *w = docker_request_state(q, sizeof(*w), release);
     w->warnings = json_array();
     w->volumes = json_object();
     w->change.action = SOLO_CREATE;
-    drop_reported_node(docker_get(q->body, "Labels"));
+    drop_reported_node(docker_json_get(q->body, "Labels"));
     for (size_t i = 0; i < ARRAY_SIZE(objects); i++) {
-        const json_t *value = docker_get(q->body, objects[i]);
+        const json_t *value = docker_json_get(q->body, objects[i]);
         if (value && !json_is_object(value)) {
-            docker_refuse(q, 400, "invalid JSON: %s must be an object", objects[i]);
+            docker_request_refuse(q, 400, "invalid JSON: %s must be an object", objects[i]);
             return;
         }
     }
-    if (json_object_get(docker_get(q->body, "Labels"), "com.docker.swarm.task.id"))
-        docker_refuse(
+    if (json_object_get(docker_json_get(q->body, "Labels"), "com.docker.swarm.task.id"))
+        docker_request_refuse(
             q, 400,
             "cannot create a copy of a service's task (label com.docker.swarm.task.id); to "
             "update the service's image automatically, add 'x-wherry: {update: true}' to it");
-    else if (*docker_string(q->body, "Image"))
+    else if (*docker_json_string(q->body, "Image"))
         ask(q, NULL);
     else
-        docker_refuse(q, 400, "the container configuration requires an Image");
+        docker_request_refuse(q, 400, "the container configuration requires an Image");
 }
 
 const struct docker_route docker_container_create_routes[] = {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The health check of a container and its results, as `docker inspect` shows them. */
-#include "node/frontend/docker/container/container.h"
+#include "node/frontend/docker/container/container_internal.h"
 
 #include "node/task/agent/task_drain.h"
 #include "store/task/task_serving.h"
@@ -9,8 +9,8 @@ static json_t *show_test(const struct health_spec *check)
 {
     if (check->test_n == 3 && str_equal(check->test[0], "/bin/sh") &&
         str_equal(check->test[1], "-c"))
-        return json_pack("[s o]", "CMD-SHELL", docker_text(check->test[2]));
-    json_t *test = docker_strings(check->test, check->test_n);
+        return json_pack("[s o]", "CMD-SHELL", docker_json_text(check->test[2]));
+    json_t *test = docker_json_strings(check->test, check->test_n);
     json_array_insert_new(test, 0, json_string("CMD"));
     return test;
 }
@@ -31,7 +31,7 @@ json_t *docker_healthcheck_show(const struct health_spec *check)
         json_object_set_new(json, "Test", show_test(check));
     for (size_t i = 0; i < ARRAY_SIZE(times); i++)
         if (times[i].ms > 0)
-            json_object_set_new(json, times[i].key, swarm_of_ms(times[i].ms));
+            json_object_set_new(json, times[i].key, swarm_json_of_ms(times[i].ms));
     if (check->retries > 0)
         json_object_set_new(json, "Retries", json_integer(check->retries));
     return json;
@@ -54,10 +54,10 @@ json_t *docker_health_show(struct daemon *d, const struct docker_container *c, b
     json_t *log = json_array();
     for (size_t i = 0; i < details->results_n; i++) {
         const struct health_result *r = &details->results[i];
-        json_array_append_new(log, json_pack("{so so sI so}", "Start", docker_time(r->started_ms),
-                                             "End", docker_time(r->ended_ms), "ExitCode",
-                                             (json_int_t)r->exit_code, "Output",
-                                             docker_text(r->output)));
+        json_array_append_new(
+            log, json_pack("{so so sI so}", "Start", docker_json_time(r->started_ms), "End",
+                           docker_json_time(r->ended_ms), "ExitCode", (json_int_t)r->exit_code,
+                           "Output", docker_json_text(r->output)));
     }
     const char *status = health != HEALTH_NONE ? task_health_names[health]
                          : runs                ? "starting"

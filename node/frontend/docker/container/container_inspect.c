@@ -1,12 +1,82 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* GET /containers/{id}/json: the state's view, completed by the container's node. */
-#include "base/legacy_errors.h"
+#include "base/legacy_reason.h"
 #include "base/reason.h"
+#include "node/frontend/docker/common/docker_container.h"
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/container/container.h"
-#include "node/frontend/docker/container/inspect_defaults.h"
-#include "node/frontend/docker/container/task_inspect_config.h"
-#include "node/task/agent/task_to_container_spec.h"
+#include "node/frontend/docker/container/container_internal.h"
+#include "node/frontend/docker/container/task_inspect.h"
+#include "node/task/agent/task_container.h"
+
+enum {
+    SHM_BYTES = 64 << 20,
+};
+
+static const char empty_values[] =
+    "{\"ResolvConfPath\":\"\",\"HostnamePath\":\"\",\"HostsPath\":\"\",\"MountLabel\":\"\","
+    "\"ProcessLabel\":\"\"}";
+
+static const char empty_host_values[] =
+    "{\"ContainerIDFile\":\"\",\"VolumeDriver\":\"\",\"VolumesFrom\":null,\"Links\":null,"
+    "\"SecurityOpt\":null,\"Isolation\":\"\",\"Cgroup\":\"\",\"CgroupParent\":\"\","
+    "\"CpuPeriod\":0,\"CpuQuota\":0,\"CpuRealtimePeriod\":0,\"CpuRealtimeRuntime\":0,"
+    "\"CpusetMems\":\"\",\"DeviceRequests\":null,\"MemorySwappiness\":null,\"Ulimits\":null,"
+    "\"BlkioWeightDevice\":null,\"BlkioDeviceReadBps\":null,\"BlkioDeviceWriteBps\":null,"
+    "\"BlkioDeviceReadIOps\":null,\"BlkioDeviceWriteIOps\":null}";
+
+static const char empty_network_values[] = "{\"SandboxID\":\"\",\"SandboxKey\":\"\"}";
+
+static void add_missing(json_t *object, const char *text)
+{
+    json_auto_t *values = json_loads(text, 0, NULL);
+    json_object_update_missing(object, values);
+}
+
+static void complete_host(json_t *host)
+{
+    add_missing(host, empty_host_values);
+    if (docker_json_int(host, "ShmSize") == 0)
+        json_object_set_new(host, "ShmSize", json_integer(SHM_BYTES));
+    if (!*docker_json_string(host, "IpcMode"))
+        json_object_set_new(host, "IpcMode", json_string("private"));
+    if (str_equal(docker_json_string(host, "NetworkMode"), "default"))
+        json_object_set_new(host, "NetworkMode", json_string(SOLO_NETWORK));
+}
+
+/* An empty entrypoint stays a list where it overrides the image's. */
+static void complete_config(json_t *config, const struct image_record *image)
+{
+    if (image->entrypoint_n == 0 && json_array_size(docker_json_get(config, "Entrypoint")) == 0)
+        json_object_set_new(config, "Entrypoint", json_null());
+    for (size_t i = 0; i < image->volumes_n; i++)
+        json_object_set_new(docker_json_get(config, "Volumes"), str_or_empty(image->volumes[i]),
+                            json_object());
+}
+
+/* Those of --mount are listed, those of --tmpfs are not. */
+static void add_tmpfs_mounts(json_t *json)
+{
+    const json_t *mount, *given = docker_json_get(json, "HostConfig.Mounts");
+    JSON_EACH (mount, given)
+        if (str_equal(docker_json_string(mount, "Type"), "tmpfs"))
+            json_array_append_new(docker_json_get(json, "Mounts"),
+                                  json_pack("{ss ss ss ss sb ss}", "Type", "tmpfs", "Source", "",
+                                            "Destination", docker_json_string(mount, "Target"),
+                                            "Mode", "", "RW", !docker_json_bool(mount, "ReadOnly"),
+                                            "Propagation", ""));
+}
+
+/* Add the missing defaults to @json, a container's `docker inspect` output, so that templates and
+ * tools find every key. @image may be NULL. */
+static void docker_inspect_add_defaults(json_t *json, const struct image_record *image)
+{
+    add_missing(json, empty_values);
+    add_missing(docker_json_get(json, "NetworkSettings"), empty_network_values);
+    complete_host(docker_json_get(json, "HostConfig"));
+    if (image)
+        complete_config(docker_json_get(json, "Config"), image);
+    add_tmpfs_mounts(json);
+}
 
 static bool member_is_down(struct daemon *d, const struct docker_container *c)
 {
@@ -22,7 +92,7 @@ const char *docker_container_status(struct daemon *d, const struct docker_contai
     if (t->id != 0 && (t->run == 0 || (t->run == 1 && t->state == TASK_STARTING)))
         return "created";
     if (t->run == 1 && t->ready &&
-        reason_is_failed_start(legacy_task_reason(t->reason, str_or_empty(t->message))))
+        reason_is_failed_start(legacy_reason_of_task(t->reason, str_or_empty(t->message))))
         return "created";
     if (t->id == 0 || str_equal(seen, "paused") || str_equal(seen, "running"))
         return seen ? seen : "dead";
@@ -41,7 +111,7 @@ static json_t *show_state(struct daemon *d, const struct docker_container *c)
     const char *status = docker_container_status(d, c), *message = str_or_empty(t->message);
     bool paused = str_equal(status, "paused"), restarting = str_equal(status, "restarting");
     bool runs = paused || str_equal(status, "running"), dead = str_equal(status, "dead");
-    bool failed = reason_is_failed_start(legacy_task_reason(t->reason, message)) ||
+    bool failed = reason_is_failed_start(legacy_reason_of_task(t->reason, message)) ||
                   (t->run == 0 && t->attempts > 0);
     int64_t code = t->id == 0 || t->state == TASK_RUNNING ? c->info.exit_code : t->exit_code;
     json_t *state = json_pack(
@@ -50,18 +120,18 @@ static json_t *show_state(struct daemon *d, const struct docker_container *c)
         "Pid", (json_int_t)c->info.pid, "ExitCode", (json_int_t)(runs ? 0 : code), "Error",
         dead        ? json_sprintf("its node %s is down", c->node)
         : !*c->node ? json_string("waiting for a node: see 'wherry ps " SOLO_STACK "'")
-                    : docker_text(failed ? message : ""),
-        "StartedAt", docker_time(c->info.started_ms), "FinishedAt",
-        docker_time(c->info.finished_ms));
+                    : docker_json_text(failed ? message : ""),
+        "StartedAt", docker_json_time(c->info.started_ms), "FinishedAt",
+        docker_json_time(c->info.finished_ms));
     if (!str_equal(status, "created"))
-        swarm_put(state, "Health", docker_health_show(d, c, runs));
+        swarm_json_put(state, "Health", docker_health_show(d, c, runs));
     return state;
 }
 
 static void set_default(json_t *object, const char *key, const char *text)
 {
-    if (!*docker_string(object, key))
-        json_object_set_new(object, key, docker_text(text));
+    if (!*docker_json_string(object, key))
+        json_object_set_new(object, key, docker_json_text(text));
 }
 
 static void add_image(json_t *config, const struct spec *spec, const struct image_record *image)
@@ -76,15 +146,16 @@ static void add_image(json_t *config, const struct spec *spec, const struct imag
             own |= str_starts(text, name) && text[strlen(name)] == '=';
         }
         if (!own)
-            json_array_append_new(docker_get(config, "Env"), docker_text(text));
+            json_array_append_new(docker_json_get(config, "Env"), docker_json_text(text));
     }
     for (size_t i = 0; i < image->exposed_n; i++)
-        json_object_set_new(docker_get(config, "ExposedPorts"), image->exposed[i], json_object());
+        json_object_set_new(docker_json_get(config, "ExposedPorts"), image->exposed[i],
+                            json_object());
     if (!spec->entrypoint_set)
         json_object_set_new(config, "Entrypoint",
-                            docker_strings(image->entrypoint, image->entrypoint_n));
+                            docker_json_strings(image->entrypoint, image->entrypoint_n));
     if (!spec->entrypoint_set && !spec->command_set)
-        json_object_set_new(config, "Cmd", docker_strings(image->cmd, image->cmd_n));
+        json_object_set_new(config, "Cmd", docker_json_strings(image->cmd, image->cmd_n));
     set_default(config, "User", image->user);
     set_default(config, "WorkingDir", image->working_dir);
 }
@@ -102,10 +173,10 @@ static void add_healthcheck(json_t *config, const struct docker_container *c)
 {
     json_t *check = docker_healthcheck_show(health_is_checked(&c->details.check) ? &c->details.check
                                                                                  : &c->spec.health);
-    const json_t *given = docker_get(config, "Healthcheck");
+    const json_t *given = docker_json_get(config, "Healthcheck");
     if (!check && !given && c->task.health != HEALTH_NONE)
         check = json_object(); /* its node does not tell; to Docker this means "the image's" */
-    if (check && json_array_size(docker_get(given, "Test")) == 0)
+    if (check && json_array_size(docker_json_get(given, "Test")) == 0)
         json_object_set(config, "Healthcheck", check);
     json_decref(check);
 }
@@ -125,19 +196,20 @@ json_t *docker_container_show(struct daemon *d, const struct docker_container *c
     const struct task *t = &c->task;
     json_t *config = docker_config_show(&c->spec), *args = json_array();
     json_t *host = json_incref(json_object_get(config, "HostConfig"));
-    cleanup_free char *hostname = t->id ? container_hostname(&c->spec, t) : str_copy(c->name);
+    cleanup_free char *hostname = t->id ? task_container_hostname(&c->spec, t) : str_copy(c->name);
     json_object_del(config, "HostConfig");
     json_object_set_new(config, "Labels", docker_container_labels(d, c));
     set_default(config, "Hostname", hostname);
     add_healthcheck(config, c);
     if (image)
         add_image(config, &c->spec, image);
-    json_array_extend(args, docker_get(config, "Entrypoint"));
-    json_array_extend(args, docker_get(config, "Cmd"));
-    json_t *path = docker_text(docker_string(json_array_get(args, 0), ""));
+    json_array_extend(args, docker_json_get(config, "Entrypoint"));
+    json_array_extend(args, docker_json_get(config, "Cmd"));
+    json_t *path = docker_json_text(docker_json_string(json_array_get(args, 0), ""));
     json_array_remove(args, 0);
-    json_t *net = docker_networks_show(d, c, t->ready ? NULL : docker_get(config, "ExposedPorts"));
-    const char *first = json_object_iter_key(json_object_iter(docker_get(net, "Networks")));
+    json_t *net =
+        docker_networks_show(d, c, t->ready ? NULL : docker_json_get(config, "ExposedPorts"));
+    const char *first = json_object_iter_key(json_object_iter(docker_json_get(net, "Networks")));
     set_default(host, "NetworkMode", first ? first : "none");
     int64_t since = !spec_is_standalone(&c->spec) ? 1
                     : c->spec.solo.run            ? c->spec.solo.run
@@ -147,12 +219,13 @@ json_t *docker_container_show(struct daemon *d, const struct docker_container *c
         image ? image->digest : strstr(str_or_empty(c->spec.image_digest), "sha256:");
     return json_pack("{ss so so so so so so sI ss ss so s[] s{ss s{}} so so so so}", "Id", c->id,
                      "Name", json_sprintf("/%s", c->name), "Created",
-                     docker_time(t->created_ms ? t->created_ms : c->info.started_ms), "Path", path,
-                     "Args", args, "State", show_state(d, c), "Image", docker_text(digest),
-                     "RestartCount", (json_int_t)(since > 0 && run > since ? run - since : 0),
-                     "Driver", "overlay2", "Platform", "linux", "LogPath", log_path(d, c),
-                     "ExecIDs", "GraphDriver", "Name", "overlay2", "Data", "HostConfig", host,
-                     "Config", config, "Mounts", docker_mounts_of(d, c), "NetworkSettings", net);
+                     docker_json_time(t->created_ms ? t->created_ms : c->info.started_ms), "Path",
+                     path, "Args", args, "State", show_state(d, c), "Image",
+                     docker_json_text(digest), "RestartCount",
+                     (json_int_t)(since > 0 && run > since ? run - since : 0), "Driver", "overlay2",
+                     "Platform", "linux", "LogPath", log_path(d, c), "ExecIDs", "GraphDriver",
+                     "Name", "overlay2", "Data", "HostConfig", host, "Config", config, "Mounts",
+                     docker_mounts_of(d, c), "NetworkSettings", net);
 }
 
 /* Ansible recreates a container that has labels which the playbook does not name. Other clients
@@ -176,12 +249,12 @@ static void on_image(struct docker_request *q, const struct err *err, const void
     if (!err && image)
         c->image_bytes = image->unpacked_bytes ? image->unpacked_bytes : image->size_bytes;
     json_t *json = docker_container_show(q->daemon, c, image);
-    docker_task_show(q->daemon, c, image, json);
+    task_inspect_show(q->daemon, c, image, json);
     docker_size_show(c, json);
-    json_object_set_new(json, "AppArmorProfile", docker_text(c->details.apparmor_profile));
+    json_object_set_new(json, "AppArmorProfile", docker_json_text(c->details.apparmor_profile));
     docker_inspect_add_defaults(json, image);
-    hide_added_labels(q, docker_get(json, "Config.Labels"));
-    docker_answer(q, 200, json);
+    hide_added_labels(q, docker_json_get(json, "Config.Labels"));
+    docker_request_answer(q, 200, json);
 }
 
 static void on_measured(struct docker_request *q, const struct err *err, const void *reply,
@@ -192,8 +265,8 @@ static void on_measured(struct docker_request *q, const struct err *err, const v
     (void)arg;
     c->measured = !err && diff;
     c->size_bytes = c->measured ? diff->size_bytes : 0;
-    docker_call(q, "image.inspect", &(struct image_request){c->info.image, c->node}, on_image,
-                NULL);
+    docker_request_call(q, "image.inspect", &(struct image_request){c->info.image, c->node},
+                        on_image, NULL);
 }
 
 static void on_info(struct docker_request *q, const struct err *err, const void *reply, void *arg)
@@ -207,9 +280,9 @@ static void on_info(struct docker_request *q, const struct err *err, const void 
     record_release(&container_info_type, &c->info);
     record_copy(&container_info_type, list->containers, &c->info);
     record_copy(&container_details_type, &list->details, &c->details);
-    if (docker_flag(q, "size"))
-        docker_call(q, "container.diff", &(struct container_request){c->node, c->local},
-                    on_measured, NULL);
+    if (docker_request_flag(q, "size"))
+        docker_request_call(q, "container.diff", &(struct container_request){c->node, c->local},
+                            on_measured, NULL);
     else
         on_measured(q, NULL, NULL, NULL);
 }
@@ -220,8 +293,8 @@ static void inspect(struct docker_request *q)
     if (!*c->node || member_is_down(q->daemon, c))
         on_image(q, NULL, NULL, NULL);
     else
-        docker_call(q, "container.list", &(struct container_request){c->node, c->local}, on_info,
-                    NULL);
+        docker_request_call(q, "container.list", &(struct container_request){c->node, c->local},
+                            on_info, NULL);
 }
 
 const struct docker_route docker_container_inspect_routes[] = {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Start, stop, restart, kill, pause, remove and prune. */
-#include "base/container/signals.h"
+#include "base/container/container_signal.h"
 #include "base/reason.h"
-#include "node/frontend/docker/common/events.h"
-#include "node/frontend/docker/common/filters.h"
+#include "node/frontend/docker/common/docker_event.h"
+#include "node/frontend/docker/common/docker_filter.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/container/compose_client.h"
-#include "node/frontend/docker/container/container.h"
+#include "node/frontend/docker/container/container_internal.h"
 #include "node/frontend/docker/container/task_lifecycle.h"
 #include "store/level.h"
 
@@ -27,7 +27,7 @@ static bool is_task(const struct docker_container *c)
 static void refuse_task(struct docker_request *q, const char *command)
 {
     const struct docker_container *c = q->container;
-    docker_refuse(
+    docker_request_refuse(
         q, 409,
         "this operation is not possible on %s, which is a task of a service: use 'wherry %s %s.%s'",
         c->name, command, c->task.stack, c->task.service);
@@ -45,13 +45,14 @@ static void on_started(struct docker_request *q, const struct err *err, const vo
                        void *arg)
 {
     if (err && err->code == ERR_FAILED && err->reason == REASON_COMMAND_NOT_FOUND)
-        docker_refuse(q, 400, "%s (executable file not found)", err->msg);
+        docker_request_refuse(q, 400, "%s (executable file not found)", err->msg);
     else if (err && err->code == ERR_FAILED && err->reason == REASON_COMMAND_NOT_EXECUTABLE)
-        docker_refuse(q, 400, "%s (permission denied)", err->msg);
+        docker_request_refuse(q, 400, "%s (permission denied)", err->msg);
     else if (err && err->reason == REASON_PORT_IN_USE) /* tools then try another one */
-        docker_refuse(q, http_status_of(err->code), "%s (port is already allocated)", err->msg);
+        docker_request_refuse(q, http_status_of(err->code), "%s (port is already allocated)",
+                              err->msg);
     else
-        docker_on_done(q, err, reply, arg);
+        docker_request_on_done(q, err, reply, arg);
 }
 
 /* `docker run --rm` waits for the removal, even when the start fails. */
@@ -60,8 +61,9 @@ static void on_first_start(struct docker_request *q, const struct err *err, cons
 {
     struct docker_container *c = q->container;
     if (err && c->spec.solo.remove_ms > 0)
-        docker_call(q, "container.remove",
-                    &(struct container_remove_request){c->node, c->local, true}, NULL, NULL);
+        docker_request_call(q, "container.remove",
+                            &(struct container_remove_request){c->node, c->local, true}, NULL,
+                            NULL);
     on_started(q, err, reply, arg);
 }
 
@@ -74,7 +76,8 @@ static bool says_paused(const struct err *err, const struct container_list_reply
 static void ask_state(struct docker_request *q, docker_reply_cb cb)
 {
     struct docker_container *c = q->container;
-    docker_call(q, "container.list", &(struct container_request){c->node, c->local}, cb, NULL);
+    docker_request_call(q, "container.list", &(struct container_request){c->node, c->local}, cb,
+                        NULL);
 }
 
 static void on_started_before(struct docker_request *q, const struct err *err, const void *reply,
@@ -82,46 +85,49 @@ static void on_started_before(struct docker_request *q, const struct err *err, c
 {
     (void)arg;
     if (says_paused(err, reply))
-        docker_refuse(q, 409, "cannot start a paused container, try unpause instead");
+        docker_request_refuse(q, 409, "cannot start a paused container, try unpause instead");
     else
-        docker_answer(q, 304, NULL);
+        docker_request_answer(q, 304, NULL);
 }
 
 static void start(struct docker_request *q)
 {
     struct docker_container *c = q->container;
     if (!*c->node)
-        docker_refuse(q, 409, "cannot start %s: it is waiting for a node; see 'wherry ps %s'",
-                      c->name, SOLO_STACK);
+        docker_request_refuse(q, 409,
+                              "cannot start %s: it is waiting for a node; see 'wherry ps %s'",
+                              c->name, SOLO_STACK);
     else if (str_equal(docker_container_status(q->daemon, c), "dead"))
-        docker_refuse(q, 409, "cannot start %s: its node %s is down", c->name, c->node);
+        docker_request_refuse(q, 409, "cannot start %s: its node %s is down", c->name, c->node);
     else if (c->task.stopped)
-        docker_task_start(q);
+        task_lifecycle_start(q);
     else if (spec_is_standalone(&c->spec) ? c->spec.solo.run > 0 : !rests(q))
         ask_state(q, on_started_before);
     else if (is_task(c))
         refuse_task(q, "restart");
     else
-        docker_call(q, "container.start", &(struct container_request){c->node, c->local},
-                    on_first_start, NULL);
+        docker_request_call(q, "container.start", &(struct container_request){c->node, c->local},
+                            on_first_start, NULL);
 }
 
 static void send_signal(struct docker_request *q, docker_reply_cb cb)
 {
     struct docker_container *c = q->container;
-    cleanup_free char *name = str_copy(docker_query(q, "signal"));
-    docker_call(q, "container.signal",
-                &(struct container_signal_request){c->node, c->local, name, false}, cb, NULL);
+    cleanup_free char *name = str_copy(docker_request_query(q, "signal"));
+    docker_request_call(q, "container.signal",
+                        &(struct container_signal_request){c->node, c->local, name, false}, cb,
+                        NULL);
 }
 
 /* The parameter t; -1: it is not given. False: @q was refused. */
 static bool read_grace(struct docker_request *q, int64_t *ret_ms)
 {
-    const char *text = docker_query(q, "t");
+    const char *text = docker_request_query(q, "t");
     char *end;
     int64_t seconds = strtol(text, &end, 10);
     if (*end) {
-        docker_refuse(q, 400, "invalid stop timeout t=%s: expected a number of seconds", text);
+        docker_request_refuse(q, 400, "invalid stop timeout t=%s: expected a number of seconds",
+                              text);
         return false;
     }
     *ret_ms = !*text ? -1 : (seconds < 0 || seconds > STOP_MAX_S ? STOP_MAX_S : seconds) * 1000;
@@ -134,28 +140,29 @@ static void end_run(struct docker_request *q, bool again)
     int64_t grace_ms;
     if (!read_grace(q, &grace_ms))
         return;
-    docker_call(q, "container.stop",
-                &(struct container_stop_request){.node = c->node,
-                                                 .container = c->local,
-                                                 .has_grace = grace_ms >= 0,
-                                                 .grace_ms = grace_ms > 0 ? grace_ms : 0,
-                                                 .restart = again},
-                on_started, NULL);
+    docker_request_call(q, "container.stop",
+                        &(struct container_stop_request){.node = c->node,
+                                                         .container = c->local,
+                                                         .has_grace = grace_ms >= 0,
+                                                         .grace_ms = grace_ms > 0 ? grace_ms : 0,
+                                                         .restart = again},
+                        on_started, NULL);
 }
 
 /* It may have ended just now, so the outcome does not matter. */
 static void kill_task(struct docker_request *q)
 {
     struct docker_container *c = q->container;
-    docker_call(q, "container.signal",
-                &(struct container_signal_request){c->node, c->local, NULL, false}, NULL, NULL);
+    docker_request_call(q, "container.signal",
+                        &(struct container_signal_request){c->node, c->local, NULL, false}, NULL,
+                        NULL);
 }
 
 static void give_up(struct docker_request *q)
 {
-    docker_refuse(q, 504,
-                  "timed out: node %s has not reported that container %s stopped: see 'wherry ps'",
-                  q->container->node, q->container->name);
+    docker_request_refuse(
+        q, 504, "timed out: node %s has not reported that container %s stopped: see 'wherry ps'",
+        q->container->node, q->container->name);
 }
 
 static bool is_removal(const struct docker_request *q)
@@ -177,24 +184,24 @@ static void await_end(struct docker_request *q)
     cleanup_of(task) struct task now = {0};
     if (store_get(q->daemon->store, TABLE_TASK, was->id, &now) < 0 || now.state == TASK_ENDED ||
         (keeps_container(q) && (now.run > was->run || now.state != TASK_RUNNING)))
-        docker_answer(q, 204, NULL);
+        docker_request_answer(q, 204, NULL);
     else
-        docker_after(q, TABLE_BIT(TABLE_TASK), -1, await_end);
+        docker_request_after(q, TABLE_BIT(TABLE_TASK), -1, await_end);
 }
 
 static void on_ending(struct docker_request *q, const struct err *err, const void *reply, void *arg)
 {
-    const char *text = is_removal(q) ? "0" : docker_query(q, "t");
+    const char *text = is_removal(q) ? "0" : docker_request_query(q, "t");
     int64_t given_s = strtol(text, NULL, 10), own_ms = q->container->spec.stop_grace_ms;
     bool given = *text && given_s >= 0 && given_s < STOP_MAX_S;
     int64_t grace_ms = given ? given_s * 1000 : own_ms ? own_ms : GRACE_MS;
     if (err) {
-        docker_on_done(q, err, reply, arg);
+        docker_request_on_done(q, err, reply, arg);
         return;
     }
     if (given || keeps_container(q))
-        docker_after(q, 0, grace_ms, kill_task);
-    docker_after(q, 0, grace_ms + PATIENCE_MS, give_up);
+        docker_request_after(q, 0, grace_ms, kill_task);
+    docker_request_after(q, 0, grace_ms + PATIENCE_MS, give_up);
     await_end(q);
 }
 
@@ -202,21 +209,21 @@ static void on_ending(struct docker_request *q, const struct err *err, const voi
 static void end_task(struct docker_request *q)
 {
     struct docker_container *c = q->container;
-    const char *given = docker_query(q, "signal"), *own = str_or_empty(c->spec.stop_signal);
+    const char *given = docker_request_query(q, "signal"), *own = str_or_empty(c->spec.stop_signal);
     cleanup_free char *name = str_copy(*given ? given : *own ? own : "TERM");
     if (mode_is_job(c->spec.mode) || task_is_terminal(c->task.state))
         refuse_task(q, is_removal(q) ? "rm" : "restart");
     else if (c->task.stopped && !is_removal(q))
-        docker_task_start(q);
+        task_lifecycle_start(q);
     else if (keeps_container(q))
-        docker_call(q, "container.signal",
-                    &(struct container_signal_request){c->node, c->local, name, false}, on_ending,
-                    NULL);
+        docker_request_call(q, "container.signal",
+                            &(struct container_signal_request){c->node, c->local, name, false},
+                            on_ending, NULL);
     else
-        docker_call(q, "container.stop",
-                    &(struct container_stop_request){
-                        .node = c->node, .container = c->local, .restart = true},
-                    on_ending, NULL);
+        docker_request_call(q, "container.stop",
+                            &(struct container_stop_request){
+                                .node = c->node, .container = c->local, .restart = true},
+                            on_ending, NULL);
 }
 
 static void stop_task(struct docker_request *q)
@@ -225,19 +232,19 @@ static void stop_task(struct docker_request *q)
     if (mode_is_job(q->container->spec.mode))
         refuse_task(q, "stop");
     else if (read_grace(q, &grace_ms))
-        docker_task_stop(q, grace_ms < 0 ? 0 : grace_ms == 0 ? -1 : grace_ms);
+        task_lifecycle_stop(q, grace_ms < 0 ? 0 : grace_ms == 0 ? -1 : grace_ms);
 }
 
 static void note_kill(struct docker_request *q, const char *signal)
 {
     const struct docker_container *c = q->container;
     if (c->task.id ? c->task.state == TASK_RUNNING : c->info.pid != 0)
-        docker_kill_event(q, signal);
+        docker_event_kill(q, signal);
 }
 
 static void stop_or_restart(struct docker_request *q)
 {
-    const char *signal = docker_query(q, "signal");
+    const char *signal = docker_request_query(q, "signal");
     bool again = str_ends(q->route->path, "/restart");
     note_kill(q, *signal ? signal : NULL);
     if (!is_task(q->container))
@@ -255,7 +262,7 @@ static void on_signal_chosen(struct docker_request *q, const struct err *err, co
     (void)reply;
     (void)arg;
     if (err && err->code == ERR_DENIED)
-        docker_fail(q, err);
+        docker_request_fail(q, err);
     else
         stop_or_restart(q);
 }
@@ -264,7 +271,7 @@ static void on_signal_chosen(struct docker_request *q, const struct err *err, co
 static void choose_signal(struct docker_request *q)
 {
     struct docker_container *c = q->container;
-    cleanup_free char *name = str_copy(docker_query(q, "signal"));
+    cleanup_free char *name = str_copy(docker_request_query(q, "signal"));
     bool for_stop = store_level(q->daemon->store) >= STOP_SIGNAL_LEVEL;
     int64_t grace_ms;
     if (!read_grace(q, &grace_ms))
@@ -272,11 +279,11 @@ static void choose_signal(struct docker_request *q)
     if (!*name || (is_task(c) && mode_is_job(c->spec.mode)))
         stop_or_restart(q);
     else if (container_signal_number(name) == 0)
-        docker_refuse(q, 400, "invalid signal: %.40s", name);
+        docker_request_refuse(q, 400, "invalid signal: %.40s", name);
     else
-        docker_call(q, "container.signal",
-                    &(struct container_signal_request){c->node, c->local, name, for_stop},
-                    on_signal_chosen, NULL);
+        docker_request_call(q, "container.signal",
+                            &(struct container_signal_request){c->node, c->local, name, for_stop},
+                            on_signal_chosen, NULL);
 }
 
 /* A task that has not begun yet is about to. */
@@ -288,7 +295,7 @@ static void stop(struct docker_request *q)
     if (compose_client_refuse(q))
         return;
     if (rests(q) && !waits)
-        docker_answer(q, 304, NULL);
+        docker_request_answer(q, 304, NULL);
     else
         choose_signal(q);
 }
@@ -297,17 +304,17 @@ static void on_needs_run(struct docker_request *q, const struct err *err, const 
                          void *arg)
 {
     if (err && err->code == ERR_NOTFOUND)
-        docker_refuse(q, 409, "container %s is not running", q->container->id);
+        docker_request_refuse(q, 409, "container %s is not running", q->container->id);
     else
-        docker_on_done(q, err, reply, arg);
+        docker_request_on_done(q, err, reply, arg);
 }
 
 static void on_signaled(struct docker_request *q, const struct err *err, const void *reply,
                         void *arg)
 {
-    const char *name = docker_query(q, "signal");
+    const char *name = docker_request_query(q, "signal");
     if (!err)
-        docker_kill_event(q, *name ? name : "KILL");
+        docker_event_kill(q, *name ? name : "KILL");
     on_needs_run(q, err, reply, arg);
 }
 
@@ -315,7 +322,7 @@ static void on_signaled(struct docker_request *q, const struct err *err, const v
 static void kill_it(struct docker_request *q)
 {
     struct docker_container *c = q->container;
-    const char *name = docker_query(q, "signal");
+    const char *name = docker_request_query(q, "signal");
     if (mode_is_job(c->spec.mode) || rests(q) ||
         (*name && container_signal_number(name) != SIGKILL))
         return send_signal(q, on_signaled);
@@ -323,12 +330,12 @@ static void kill_it(struct docker_request *q)
         return;
     note_kill(q, "KILL");
     if (is_task(c))
-        docker_task_stop(q, -1);
+        task_lifecycle_stop(q, -1);
     else
-        docker_call(q, "container.stop",
-                    &(struct container_stop_request){
-                        .node = c->node, .container = c->local, .has_grace = true},
-                    docker_on_done, NULL);
+        docker_request_call(q, "container.stop",
+                            &(struct container_stop_request){
+                                .node = c->node, .container = c->local, .has_grace = true},
+                            docker_request_on_done, NULL);
 }
 
 static void on_pause_state(struct docker_request *q, const struct err *err, const void *reply,
@@ -338,10 +345,11 @@ static void on_pause_state(struct docker_request *q, const struct err *err, cons
     bool pause = str_ends(q->route->path, "/pause");
     (void)arg;
     if (!err && says_paused(err, reply) == pause)
-        docker_refuse(q, 409, "container %s is %s paused", c->id, pause ? "already" : "not");
+        docker_request_refuse(q, 409, "container %s is %s paused", c->id,
+                              pause ? "already" : "not");
     else
-        docker_call(q, q->route->verb, &(struct container_request){c->node, c->local}, on_needs_run,
-                    NULL);
+        docker_request_call(q, q->route->verb, &(struct container_request){c->node, c->local},
+                            on_needs_run, NULL);
 }
 
 static void pause_or_resume(struct docker_request *q)
@@ -356,19 +364,19 @@ static void remove_volumes(struct docker_request *q, const struct err *err, cons
     struct docker_container *c = q->container;
     size_t *next = q->state;
     if (err && *next == 0) {
-        docker_fail(q, err);
+        docker_request_fail(q, err);
         return;
     }
-    while (docker_flag(q, "v") && *next < c->spec.mounts_n) {
+    while (docker_request_flag(q, "v") && *next < c->spec.mounts_n) {
         char *name = c->spec.mounts[(*next)++].source;
         if (docker_run_volume_is_anonymous(name)) {
-            docker_call(q, "volume.remove",
-                        &(struct volume_remove_request){.node = c->node, .volume = name},
-                        remove_volumes, NULL);
+            docker_request_call(q, "volume.remove",
+                                &(struct volume_remove_request){.node = c->node, .volume = name},
+                                remove_volumes, NULL);
             return;
         }
     }
-    docker_on_done(q, NULL, reply, arg);
+    docker_request_on_done(q, NULL, reply, arg);
 }
 
 static void remove_it(struct docker_request *q)
@@ -376,24 +384,27 @@ static void remove_it(struct docker_request *q)
     struct docker_container *c = q->container;
     if (compose_client_refuse(q))
         return;
-    docker_state(q, sizeof(size_t), NULL);
-    if (docker_flag(q, "force") && !docker_flag(q, "link") && !mode_is_job(c->spec.mode))
+    docker_request_state(q, sizeof(size_t), NULL);
+    if (docker_request_flag(q, "force") && !docker_request_flag(q, "link") &&
+        !mode_is_job(c->spec.mode))
         note_kill(q, "KILL");
-    if (docker_flag(q, "link"))
-        docker_refuse(q, 501,
-                      "removing a link is not supported: recreate the container without the link");
-    else if (is_task(c) && docker_flag(q, "force"))
+    if (docker_request_flag(q, "link"))
+        docker_request_refuse(
+            q, 501, "removing a link is not supported: recreate the container without the link");
+    else if (is_task(c) && docker_request_flag(q, "force"))
         end_task(q);
     else if (is_task(c))
-        docker_refuse(q, 409,
-                      "cannot remove %s, because it is a task of a service: use 'docker stop', "
-                      "'wherry restart %s.%s' or "
-                      "'wherry rm %s.%s'",
-                      c->name, c->task.stack, c->task.service, c->task.stack, c->task.service);
+        docker_request_refuse(
+            q, 409,
+            "cannot remove %s, because it is a task of a service: use 'docker stop', "
+            "'wherry restart %s.%s' or "
+            "'wherry rm %s.%s'",
+            c->name, c->task.stack, c->task.service, c->task.stack, c->task.service);
     else
-        docker_call(q, "container.remove",
-                    &(struct container_remove_request){c->node, c->local, docker_flag(q, "force")},
-                    remove_volumes, NULL);
+        docker_request_call(
+            q, "container.remove",
+            &(struct container_remove_request){c->node, c->local, docker_request_flag(q, "force")},
+            remove_volumes, NULL);
 }
 
 struct pruning {
@@ -420,8 +431,9 @@ static void on_measured(struct docker_request *q, const struct err *err, const v
     struct docker_container c = p->all[p->next - 1]; /* shallow */
     (void)arg;
     p->current_bytes = !err && diff ? diff->size_bytes : 0;
-    docker_call(q, "container.remove", &(struct container_remove_request){c.node, c.local, false},
-                prune_next, NULL);
+    docker_request_call(q, "container.remove",
+                        &(struct container_remove_request){c.node, c.local, false}, prune_next,
+                        NULL);
 }
 
 /* One that was started meanwhile is refused, and stays. */
@@ -443,14 +455,15 @@ static void prune_next(struct docker_request *q, const struct err *err, const vo
                                       docker_filter_labels(q->filters, labels)
                                 : json_object_size(q->filters) == 0 && c.info.id && c.info.pid == 0;
         if (chosen && c.info.id)
-            return docker_call(q, "container.diff", &(struct container_request){c.node, c.local},
-                               on_measured, NULL);
+            return docker_request_call(q, "container.diff",
+                                       &(struct container_request){c.node, c.local}, on_measured,
+                                       NULL);
         if (chosen)
             return on_measured(q, NULL, NULL, NULL);
     }
-    docker_answer(q, 200,
-                  json_pack("{sO sI}", "ContainersDeleted", p->deleted, "SpaceReclaimed",
-                            (json_int_t)p->bytes));
+    docker_request_answer(q, 200,
+                          json_pack("{sO sI}", "ContainersDeleted", p->deleted, "SpaceReclaimed",
+                                    (json_int_t)p->bytes));
 }
 
 static void on_listed(struct docker_request *q, const struct docker_container *all, size_t n)
@@ -463,14 +476,14 @@ static void on_listed(struct docker_request *q, const struct docker_container *a
 
 static void prune(struct docker_request *q)
 {
-    struct pruning *p = docker_state(q, sizeof(*p), release_pruning);
+    struct pruning *p = docker_request_state(q, sizeof(*p), release_pruning);
     struct err err;
     p->deleted = json_array();
-    if (docker_filters_check(q->filters, "label label! until=ONE", &err) < 0 ||
+    if (docker_filter_check(q->filters, "label label! until=ONE", &err) < 0 ||
         docker_filter_until(q->filters, daemon_now_ms(q->daemon), &p->until_ms, &err) < 0)
-        docker_fail(q, &err);
+        docker_request_fail(q, &err);
     else
-        docker_list(q, on_listed);
+        docker_container_list_all(q, on_listed);
 }
 
 const struct docker_route docker_container_life_routes[] = {

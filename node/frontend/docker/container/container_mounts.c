@@ -3,11 +3,11 @@
 #include "base/digest.h"
 #include "base/fs/path_normalize.h"
 #include "base/list.h"
-#include "node/api/container/docker_run_placement.h"
+#include "node/api/container/run_placement.h"
 #include "node/common/daemon.h"
-#include "node/frontend/docker/container/container.h"
+#include "node/frontend/docker/container/container_internal.h"
 #include "node/task/storage/slot_mounts.h"
-#include "store/storage/per_replica_volumes.h"
+#include "store/storage/per_replica.h"
 #include "store/storage/storage.h"
 
 enum {
@@ -17,7 +17,7 @@ enum {
 
 static char *clean_target(const char *text)
 {
-    char *path = path_resolve_dots(str_copy(text));
+    char *path = path_normalize(str_copy(text));
     for (size_t n = strlen(path); n > 1 && path[n - 1] == '/'; n--)
         path[n - 1] = '\0';
     return path;
@@ -46,9 +46,8 @@ static struct mount_spec *add(struct spec *spec, enum mount_kind kind, const cha
         hex_encode(raw, sizeof(raw), name);
         source = name;
     }
-    LIST_ADD(spec->mounts) = (struct mount_spec){.kind = kind,
-                                                 .source = path_resolve_dots(str_copy(source)),
-                                                 .target = clean_target(target)};
+    LIST_ADD(spec->mounts) = (struct mount_spec){
+        .kind = kind, .source = path_normalize(str_copy(source)), .target = clean_target(target)};
     return &spec->mounts[spec->mounts_n - 1];
 }
 
@@ -77,17 +76,18 @@ static int read_bind(const char *text, struct spec *spec, struct err *err)
 
 static void read_tmpfs_mount(const json_t *given, struct spec *spec, struct err *err)
 {
-    const json_t *option, *options = swarm_list(given, "TmpfsOptions.Options", err);
-    struct tmpfs_spec tmpfs = {.target = clean_target(swarm_text(given, "Target", err)),
-                               .size_bytes = swarm_number(given, "TmpfsOptions.SizeBytes", err),
-                               .mode = swarm_number(given, "TmpfsOptions.Mode", err) & 07777};
+    const json_t *option, *options = swarm_json_list(given, "TmpfsOptions.Options", err);
+    struct tmpfs_spec tmpfs = {.target = clean_target(swarm_json_text(given, "Target", err)),
+                               .size_bytes =
+                                   swarm_json_number(given, "TmpfsOptions.SizeBytes", err),
+                               .mode = swarm_json_number(given, "TmpfsOptions.Mode", err) & 07777};
     JSON_EACH (option, options) { /* [NAME] or [NAME, VALUE] */
-        const json_t *words = swarm_list(option, "", err);
-        const char *value = swarm_text(json_array_get(words, 1), "", err);
+        const json_t *words = swarm_json_list(option, "", err);
+        const char *value = swarm_json_text(json_array_get(words, 1), "", err);
         LIST_ADD(tmpfs.options) = str_printf(
-            "%s%s%s", swarm_text(json_array_get(words, 0), "", err), *value ? "=" : "", value);
+            "%s%s%s", swarm_json_text(json_array_get(words, 0), "", err), *value ? "=" : "", value);
     }
-    if (swarm_flag(given, "ReadOnly", err))
+    if (swarm_json_flag(given, "ReadOnly", err))
         LIST_ADD(tmpfs.options) = str_copy("ro");
     LIST_ADD(spec->options.tmpfs) = tmpfs;
 }
@@ -119,7 +119,7 @@ static void read_tmpfs(struct daemon *d, const char *target, const char *options
         else if (*option)
             LIST_ADD(tmpfs.options) = str_copy(option);
         if (tmpfs.size_bytes < 0 || (end && *end))
-            swarm_refuse(err, "invalid tmpfs option '%.60s' for %.100s", option, target);
+            swarm_json_refuse(err, "invalid tmpfs option '%.60s' for %.100s", option, target);
     }
     LIST_ADD(spec->options.tmpfs) = tmpfs;
 }
@@ -129,24 +129,25 @@ static void read_tmpfs(struct daemon *d, const char *target, const char *options
 static bool read_tmpfs_volume(struct daemon *d, const json_t *given, struct spec *spec,
                               struct err *err)
 {
-    const char *driver = docker_string(given, "VolumeOptions.DriverConfig.Name");
-    const json_t *options = docker_get(given, "VolumeOptions.DriverConfig.Options");
-    if (!spec->solo.remove_ms || *swarm_text(given, "Source", err) ||
+    const char *driver = docker_json_string(given, "VolumeOptions.DriverConfig.Name");
+    const json_t *options = docker_json_get(given, "VolumeOptions.DriverConfig.Options");
+    if (!spec->solo.remove_ms || *swarm_json_text(given, "Source", err) ||
         (*driver && !str_equal(driver, "local")) ||
-        !str_equal(docker_string(options, "type"), "tmpfs"))
+        !str_equal(docker_json_string(options, "type"), "tmpfs"))
         return false;
     /* Unlike --tmpfs, a volume may hold programs. */
     cleanup_free char *all =
-        str_printf("exec,%s%s", swarm_flag(given, "ReadOnly", err) ? "ro," : "",
-                   swarm_text(options, "o", err));
-    read_tmpfs(d, swarm_text(given, "Target", err), all, spec, err);
+        str_printf("exec,%s%s", swarm_json_flag(given, "ReadOnly", err) ? "ro," : "",
+                   swarm_json_text(options, "o", err));
+    read_tmpfs(d, swarm_json_text(given, "Target", err), all, spec, err);
     return true;
 }
 
 static int read_mount(struct daemon *d, const json_t *given, struct spec *spec, json_t *volumes,
                       json_t *warnings, struct err *err)
 {
-    const char *type = swarm_text(given, "Type", err), *target = swarm_text(given, "Target", err);
+    const char *type = swarm_json_text(given, "Type", err),
+               *target = swarm_json_text(given, "Target", err);
     bool bind = str_equal(type, "bind");
     if (str_equal(type, "tmpfs")) {
         read_tmpfs_mount(given, spec, err);
@@ -158,24 +159,25 @@ static int read_mount(struct daemon *d, const json_t *given, struct spec *spec, 
         return err_set(err, ERR_INVALID,
                        "unsupported mount type '%.40s': expected bind, volume or tmpfs", type);
     struct mount_spec *m =
-        add(spec, bind ? MOUNT_BIND : MOUNT_VOLUME, swarm_text(given, "Source", err), target);
-    m->read_only = swarm_flag(given, "ReadOnly", err);
-    m->propagation = str_copy(swarm_text(given, "BindOptions.Propagation", err));
-    m->create_source = swarm_flag(given, "BindOptions.CreateMountpoint", err);
-    m->no_copy = swarm_flag(given, "VolumeOptions.NoCopy", err);
-    m->subpath = str_copy(swarm_text(given, "VolumeOptions.Subpath", err));
-    if (swarm_flag(given, "BindOptions.NonRecursive", err) ||
-        swarm_flag(given, "BindOptions.ReadOnlyNonRecursive", err))
+        add(spec, bind ? MOUNT_BIND : MOUNT_VOLUME, swarm_json_text(given, "Source", err), target);
+    m->read_only = swarm_json_flag(given, "ReadOnly", err);
+    m->propagation = str_copy(swarm_json_text(given, "BindOptions.Propagation", err));
+    m->create_source = swarm_json_flag(given, "BindOptions.CreateMountpoint", err);
+    m->no_copy = swarm_json_flag(given, "VolumeOptions.NoCopy", err);
+    m->subpath = str_copy(swarm_json_text(given, "VolumeOptions.Subpath", err));
+    if (swarm_json_flag(given, "BindOptions.NonRecursive", err) ||
+        swarm_json_flag(given, "BindOptions.ReadOnlyNonRecursive", err))
         json_array_append_new(warnings, json_string("Wherry ignores bind-recursive"));
-    json_t *options = swarm_map(given, "VolumeOptions", err);
-    bool has_driver = !swarm_is_empty(docker_get(options, "DriverConfig.Options")) ||
-                      (*docker_string(options, "DriverConfig.Name") &&
-                       !str_equal(docker_string(options, "DriverConfig.Name"), "local"));
+    json_t *options = swarm_json_map(given, "VolumeOptions", err);
+    bool has_driver = !swarm_json_is_empty(docker_json_get(options, "DriverConfig.Options")) ||
+                      (*docker_json_string(options, "DriverConfig.Name") &&
+                       !str_equal(docker_json_string(options, "DriverConfig.Name"), "local"));
     if (!bind && has_driver && !*m->source)
         return err_set(err, ERR_INVALID,
                        "with --rm, a volume that has options needs a name: add source=NAME to "
                        "--mount, or leave out --rm");
-    if (!bind && *m->source && (has_driver || json_object_size(docker_get(options, "Labels")) > 0))
+    if (!bind && *m->source &&
+        (has_driver || json_object_size(docker_json_get(options, "Labels")) > 0))
         json_object_set(volumes, m->source, options);
     return 0;
 }
@@ -215,7 +217,7 @@ static int read_from(struct docker_request *q, const char *text, struct spec *sp
 {
     cleanup_free char *name = str_printf("%.*s", (int)strcspn(text, ":"), text);
     struct docker_container other;
-    if (docker_find_now(q, name, &other, err) < 0)
+    if (docker_container_find_now(q, name, &other, err) < 0)
         return err->code;
     if (docker_place_with(q->daemon, &other, spec, err) < 0) {
         docker_container_release(&other);
@@ -236,7 +238,7 @@ static int read_from(struct docker_request *q, const char *text, struct spec *sp
 static void warn_of_other_node(struct daemon *d, const struct spec *spec, json_t *warnings)
 {
     cleanup_free char *node = spec->constraints_n == 0 && find_local_path(spec)
-                                  ? docker_run_data_node(d->store, d->name, spec)
+                                  ? run_placement_data_node(d->store, d->name, spec)
                                   : NULL;
     if (node)
         json_array_append_new(warnings, json_sprintf("the project's data is on node %s, so this "
@@ -247,19 +249,20 @@ static void warn_of_other_node(struct daemon *d, const struct spec *spec, json_t
 int docker_mounts_read(struct docker_request *q, const struct image_record *image,
                        struct spec *spec, json_t *volumes, json_t *warnings, struct err *err)
 {
-    const json_t *host = docker_get(q->body, "HostConfig"), *item;
-    json_t *tmpfs = swarm_map(host, "Tmpfs", err), *anonymous = docker_get(q->body, "Volumes");
-    JSON_EACH (item, swarm_list(host, "Binds", err))
-        if (read_bind(swarm_text(item, "", err), spec, err) < 0)
+    const json_t *host = docker_json_get(q->body, "HostConfig"), *item;
+    json_t *tmpfs = swarm_json_map(host, "Tmpfs", err),
+           *anonymous = docker_json_get(q->body, "Volumes");
+    JSON_EACH (item, swarm_json_list(host, "Binds", err))
+        if (read_bind(swarm_json_text(item, "", err), spec, err) < 0)
             return err->code;
-    JSON_EACH (item, swarm_list(host, "Mounts", err))
+    JSON_EACH (item, swarm_json_list(host, "Mounts", err))
         if (read_mount(q->daemon, item, spec, volumes, warnings, err) < 0)
             return err->code;
     for (void *at = json_object_iter(tmpfs); at; at = json_object_iter_next(tmpfs, at))
         read_tmpfs(q->daemon, json_object_iter_key(at),
-                   swarm_text(json_object_iter_value(at), "", err), spec, err);
-    JSON_EACH (item, swarm_list(host, "VolumesFrom", err))
-        if (read_from(q, swarm_text(item, "", err), spec, err) < 0)
+                   swarm_json_text(json_object_iter_value(at), "", err), spec, err);
+    JSON_EACH (item, swarm_json_list(host, "VolumesFrom", err))
+        if (read_from(q, swarm_json_text(item, "", err), spec, err) < 0)
             return err->code;
     for (void *at = json_object_iter(anonymous); at; at = json_object_iter_next(anonymous, at))
         if (!is_taken(spec, json_object_iter_key(at)))
@@ -278,10 +281,10 @@ static json_t *source_of(struct daemon *d, const struct mount_spec *m)
 {
     cleanup_of(volume) struct volume row = {0};
     if (m->kind != MOUNT_VOLUME || !*str_or_empty(m->source))
-        return docker_text(m->source);
+        return docker_json_text(m->source);
     store_find(d->store, TABLE_VOLUME, m->source, &row);
     cleanup_free char *path = str_printf("%s/volumes/%s", d->data_dir, m->source);
-    return docker_text(*str_or_empty(row.folder) ? row.folder : path);
+    return docker_json_text(*str_or_empty(row.folder) ? row.folder : path);
 }
 
 static json_t *show_mounts(struct daemon *d, const struct spec *spec)
@@ -295,11 +298,12 @@ static json_t *show_mounts(struct daemon *d, const struct spec *spec)
         json_array_append_new(
             list,
             json_pack("{ss so* ss* so so ss sb so}", "Type", volume ? "volume" : "bind", "Name",
-                      volume ? docker_text(m->source) : NULL, "Driver", volume ? "local" : NULL,
-                      "Source", source_of(d, m), "Destination", docker_text(m->target), "Mode",
-                      m->read_only ? "ro" : "rw", "RW", !m->read_only, "Propagation",
-                      docker_text(volume || *str_or_empty(m->propagation) ? m->propagation
-                                                                          : "rprivate")));
+                      volume ? docker_json_text(m->source) : NULL, "Driver",
+                      volume ? "local" : NULL, "Source", source_of(d, m), "Destination",
+                      docker_json_text(m->target), "Mode", m->read_only ? "ro" : "rw", "RW",
+                      !m->read_only, "Propagation",
+                      docker_json_text(volume || *str_or_empty(m->propagation) ? m->propagation
+                                                                               : "rprivate")));
     }
     return list;
 }

@@ -3,9 +3,9 @@
 #include "base/list.h"
 #include "base/net/netip.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/frontend/docker/container/container.h"
-#include "node/frontend/docker/container/container_mac.h"
-#include "node/frontend/docker/swarm/networks.h"
+#include "node/frontend/docker/container/container_internal.h"
+#include "node/frontend/docker/container/docker_mac.h"
+#include "node/frontend/docker/swarm/docker_network.h"
 #include "runtime/net/network.h"
 #include "store/network/network_gateway.h"
 
@@ -18,10 +18,10 @@ enum {
 /* "CONTAINER[:ALIAS]" */
 static void read_links(const json_t *json, const char *path, struct spec *spec, struct err *err)
 {
-    const json_t *item, *list = swarm_list(json, path, err);
-    swarm_expect_strings(json, path, err);
+    const json_t *item, *list = swarm_json_list(json, path, err);
+    swarm_json_expect_strings(json, path, err);
     JSON_EACH (item, list) {
-        const char *text = docker_string(item, ""), *alias = strrchr(text, ':');
+        const char *text = docker_json_string(item, ""), *alias = strrchr(text, ':');
         text += *text == '/';
         if (alias && strchr(alias, '/'))
             alias = strrchr(alias, '/');
@@ -54,7 +54,7 @@ void docker_endpoint_warn(const json_t *endpoint, json_t *warnings)
 {
     static const char *const ignored[] = {"IPAMConfig.LinkLocalIPs", "DriverOpts", "GwPriority"};
     for (size_t i = 0; i < ARRAY_SIZE(ignored); i++)
-        if (!swarm_is_empty(docker_get(endpoint, ignored[i])))
+        if (!swarm_json_is_empty(docker_json_get(endpoint, ignored[i])))
             json_array_append_new(warnings, json_sprintf("Wherry ignores %s", ignored[i]));
 }
 
@@ -68,10 +68,10 @@ int docker_endpoint_read(struct docker_request *q, const char *text, const json_
     if (docker_attachment(spec, name))
         return 0;
     a.network = steal(&name);
-    a.address = str_copy(swarm_text(endpoint, "IPAMConfig.IPv4Address", err));
-    a.address6 = str_copy(swarm_text(endpoint, "IPAMConfig.IPv6Address", err));
-    swarm_expect_strings(endpoint, "Aliases", err);
-    docker_read_strings(swarm_list(endpoint, "Aliases", err), &a.aliases, &a.aliases_n);
+    a.address = str_copy(swarm_json_text(endpoint, "IPAMConfig.IPv4Address", err));
+    a.address6 = str_copy(swarm_json_text(endpoint, "IPAMConfig.IPv6Address", err));
+    swarm_json_expect_strings(endpoint, "Aliases", err);
+    docker_json_read_strings(swarm_json_list(endpoint, "Aliases", err), &a.aliases, &a.aliases_n);
     docker_mac_read(q->daemon, endpoint, &a, err);
     LIST_ADD(spec->networks) = a;
     read_links(endpoint, "Links", spec, err);
@@ -81,8 +81,8 @@ int docker_endpoint_read(struct docker_request *q, const char *text, const json_
 /* @key is "80/tcp"; the HostPort of @binding is "8080", "8000-8010" or empty. */
 static int read_port(const char *key, const json_t *binding, struct spec *spec, struct err *err)
 {
-    const char *ip = swarm_text(binding, "HostIp", err),
-               *host = swarm_text(binding, "HostPort", err);
+    const char *ip = swarm_json_text(binding, "HostIp", err),
+               *host = swarm_json_text(binding, "HostPort", err);
     char *protocol, *end, text[INET6_ADDRSTRLEN];
     struct in6_addr address;
     struct port_spec port = {.target = strtol(key, &protocol, 10)};
@@ -115,13 +115,13 @@ static int read_port(const char *key, const json_t *binding, struct spec *spec, 
 
 static int read_ports(const json_t *body, struct spec *spec, struct err *err)
 {
-    json_t *bound = swarm_map(body, "HostConfig.PortBindings", err);
-    json_t *rest = swarm_flag(body, "HostConfig.PublishAllPorts", err)
-                       ? docker_get(body, "ExposedPorts")
+    json_t *bound = swarm_json_map(body, "HostConfig.PortBindings", err);
+    json_t *rest = swarm_json_flag(body, "HostConfig.PublishAllPorts", err)
+                       ? docker_json_get(body, "ExposedPorts")
                        : NULL;
     const json_t *item;
     for (void *at = json_object_iter(bound); at; at = json_object_iter_next(bound, at)) {
-        JSON_EACH (item, swarm_list(json_object_iter_value(at), "", err))
+        JSON_EACH (item, swarm_json_list(json_object_iter_value(at), "", err))
             if (read_port(json_object_iter_key(at), item, spec, err) < 0)
                 return err->code;
     }
@@ -134,12 +134,12 @@ static int read_ports(const json_t *body, struct spec *spec, struct err *err)
 
 int docker_networks_read(struct docker_request *q, struct spec *spec, struct err *err)
 {
-    const char *mode = swarm_text(q->body, "HostConfig.NetworkMode", err);
+    const char *mode = swarm_json_text(q->body, "HostConfig.NetworkMode", err);
     const char *builtin = docker_network_builtin(q->daemon, mode);
-    json_t *all = swarm_map(q->body, "NetworkingConfig.EndpointsConfig", err);
+    json_t *all = swarm_json_map(q->body, "NetworkingConfig.EndpointsConfig", err);
     spec->options.network_host = str_equal(builtin, "host");
     if (spec->options.network_host || str_equal(builtin, "none") ||
-        str_starts(mode, "container:") || swarm_flag(q->body, "NetworkDisabled", err))
+        str_starts(mode, "container:") || swarm_json_flag(q->body, "NetworkDisabled", err))
         return 0;
     for (void *at = json_object_iter(all); at; at = json_object_iter_next(all, at))
         if (docker_endpoint_read(q, json_object_iter_key(at), json_object_iter_value(at), spec,
@@ -193,24 +193,26 @@ static void show_endpoint(struct daemon *d, const struct docker_container *c, si
     char id[DOCKER_ID_TEXT], endpoint[DOCKER_ID_TEXT];
     if (store_get(d->store, TABLE_NETWORK, at->network_id, &network) < 0)
         return;
-    json_t *aliases = docker_strings(a->aliases, a->aliases_n);
-    json_array_append_new(aliases, spec_is_standalone(&c->spec) ? json_sprintf("%.12s", c->id)
-                                                                : docker_text(c->task.service));
+    json_t *aliases = docker_json_strings(a->aliases, a->aliases_n);
+    json_array_append_new(aliases, spec_is_standalone(&c->spec)
+                                       ? json_sprintf("%.12s", c->id)
+                                       : docker_json_text(c->task.service));
     json_t *fixed =
         *str_or_empty(a->address) || *str_or_empty(a->address6)
             ? json_pack("{ss* ss*}", "IPv4Address", a->address, "IPv6Address", a->address6)
             : NULL;
-    docker_id(d, "network", network.id, id);
-    docker_id(d, c->id, network.id, endpoint);
+    docker_container_id(d, "network", network.id, id);
+    docker_container_id(d, c->id, network.id, endpoint);
     json_object_set_new(
         networks, network.name,
         json_pack("{ss ss so so? so so si so si so so ss}", "NetworkID", id, "EndpointID", endpoint,
                   "Aliases", aliases, "IPAMConfig", fixed, "Links", show_links(&c->spec, &network),
-                  "IPAddress", docker_text(at->address), "IPPrefixLen",
-                  prefix_length(network.prefix), "GlobalIPv6Address", docker_text(at->address6),
-                  "GlobalIPv6PrefixLen", prefix_length(network.prefix6), "Gateway",
-                  show_gateway(&network, false), "IPv6Gateway", show_gateway(&network, true),
-                  "MacAddress", docker_mac_show(d, c, i).text));
+                  "IPAddress", docker_json_text(at->address), "IPPrefixLen",
+                  prefix_length(network.prefix), "GlobalIPv6Address",
+                  docker_json_text(at->address6), "GlobalIPv6PrefixLen",
+                  prefix_length(network.prefix6), "Gateway", show_gateway(&network, false),
+                  "IPv6Gateway", show_gateway(&network, true), "MacAddress",
+                  docker_mac_show(d, c, i).text));
 }
 
 const char *docker_network_mode(const struct docker_container *c)
@@ -219,7 +221,7 @@ const char *docker_network_mode(const struct docker_container *c)
         c->spec.networks_n == 0 ? json_loads(str_or_empty(c->spec.solo.given), 0, NULL) : NULL;
     if (c->spec.options.network_host)
         return "host";
-    return str_equal(docker_string(given, "HostConfig.NetworkMode"), "none") ? "none" : NULL;
+    return str_equal(docker_json_string(given, "HostConfig.NetworkMode"), "none") ? "none" : NULL;
 }
 
 json_t *docker_networks_show(struct daemon *d, const struct docker_container *c, json_t *exposed)
@@ -250,7 +252,7 @@ json_t *docker_networks_show(struct daemon *d, const struct docker_container *c,
                                         "HostPort", json_sprintf("%" PRId64, p->published)));
     }
     return json_pack("{so so ss ss ss}", "Networks", networks, "Ports", ports, "IPAddress",
-                     docker_string(networks, SOLO_NETWORK ".IPAddress"), "Gateway",
-                     docker_string(networks, SOLO_NETWORK ".Gateway"), "MacAddress",
-                     docker_string(networks, SOLO_NETWORK ".MacAddress"));
+                     docker_json_string(networks, SOLO_NETWORK ".IPAddress"), "Gateway",
+                     docker_json_string(networks, SOLO_NETWORK ".Gateway"), "MacAddress",
+                     docker_json_string(networks, SOLO_NETWORK ".MacAddress"));
 }

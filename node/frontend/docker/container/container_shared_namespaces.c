@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The namespaces that a container shares with another one: --network, --pid and --ipc. */
-#include "node/frontend/docker/container/container.h"
-#include "node/task/agent/task_to_container_spec.h"
+#include "node/frontend/docker/container/container_internal.h"
+#include "node/task/agent/task_container.h"
 
 #define PREFIX "container:"
 
@@ -34,23 +34,23 @@ static int share_network(struct daemon *d, const struct docker_container *other,
 /* Tools compare the mode with the other's ID, and a name may change. */
 static void keep_id(struct docker_request *q, const char *key, const struct docker_container *other)
 {
-    json_object_set_new(docker_get(q->body, "HostConfig"), key,
+    json_object_set_new(docker_json_get(q->body, "HostConfig"), key,
                         json_sprintf(PREFIX "%s", other->id));
 }
 
 static int read_network(struct docker_request *q, struct spec *spec, struct err *err)
 {
-    const char *mode = docker_string(q->body, "HostConfig.NetworkMode");
+    const char *mode = docker_json_string(q->body, "HostConfig.NetworkMode");
     struct docker_container other;
     if (!str_starts(mode, PREFIX))
         return 0;
-    if (docker_find_now(q, mode + strlen(PREFIX), &other, err) < 0)
+    if (docker_container_find_now(q, mode + strlen(PREFIX), &other, err) < 0)
         return err->code;
     int rv = share_network(q->daemon, &other, spec, err);
     keep_id(q, "NetworkMode", &other);
     if (!*str_or_empty(spec->hostname) && !str_equal(spec->options.uts, "host")) {
         free(spec->hostname);
-        spec->hostname = container_hostname(&other.spec, &other.task);
+        spec->hostname = task_container_hostname(&other.spec, &other.task);
     }
     docker_container_release(&other);
     return rv;
@@ -63,7 +63,7 @@ static int read_joined(struct docker_request *q, struct spec *spec, const char *
     struct docker_container other;
     if (!str_starts(str_or_empty(*mode), PREFIX))
         return 0;
-    if (docker_find_now(q, *mode + strlen(PREFIX), &other, err) < 0)
+    if (docker_container_find_now(q, *mode + strlen(PREFIX), &other, err) < 0)
         return err->code;
     free(steal(mode));
     keep_id(q, key, &other);

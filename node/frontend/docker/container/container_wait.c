@@ -2,7 +2,7 @@
 /* POST /containers/{id}/wait. The response headers are sent at once: `docker run` starts the
  * container only then. */
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/container/container.h"
+#include "node/frontend/docker/container/container_internal.h"
 
 enum {
     ASK_MS = 200,
@@ -18,8 +18,8 @@ struct waiting {
 static void done(struct docker_request *q)
 {
     const struct waiting *w = q->state;
-    docker_write(q, json_pack("{sI sn}", "StatusCode", (json_int_t)w->code, "Error"));
-    docker_end(q);
+    docker_request_write(q, json_pack("{sI sn}", "StatusCode", (json_int_t)w->code, "Error"));
+    docker_request_end(q);
 }
 
 static bool task_runs(const struct task *t)
@@ -48,7 +48,7 @@ static void look(struct docker_request *q)
     if (over)
         done(q);
     else
-        docker_after(q, TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_SERVICE), -1, look);
+        docker_request_after(q, TABLE_BIT(TABLE_TASK) | TABLE_BIT(TABLE_SERVICE), -1, look);
 }
 
 static void ask(struct docker_request *q);
@@ -59,25 +59,26 @@ static void on_info(struct docker_request *q, const struct err *err, const void 
     const struct container_info *info = !err && list->containers_n ? list->containers : NULL;
     (void)arg;
     if (err && err->code != ERR_NOTFOUND)
-        docker_abort(q);
+        docker_request_abort(q);
     else if (!info || is_over(q->state, info->run, info->pid != 0, info->exit_code))
         done(q);
     else
-        docker_after(q, 0, ASK_MS, ask);
+        docker_request_after(q, 0, ASK_MS, ask);
 }
 
 /* A machine's own container is not in the state. */
 static void ask(struct docker_request *q)
 {
     struct docker_container *c = q->container;
-    docker_call(q, "container.list", &(struct container_request){c->node, c->local}, on_info, NULL);
+    docker_request_call(q, "container.list", &(struct container_request){c->node, c->local},
+                        on_info, NULL);
 }
 
 static void wait_for(struct docker_request *q)
 {
     const struct docker_container *c = q->container;
-    const char *condition = docker_query(q, "condition");
-    struct waiting *w = docker_state(q, sizeof(*w), NULL);
+    const char *condition = docker_request_query(q, "condition");
+    struct waiting *w = docker_request_state(q, sizeof(*w), NULL);
     bool next = str_equal(condition, "next-exit"),
          runs = c->task.id ? task_runs(&c->task) : c->info.pid != 0;
     w->for_removal = str_equal(condition, "removed");
@@ -85,8 +86,8 @@ static void wait_for(struct docker_request *q)
     if (!runs && c->spec.solo.run > w->run)
         w->run = c->spec.solo.run;
     if (*condition && !next && !w->for_removal && !str_equal(condition, "not-running")) {
-        docker_refuse(q, 400, "invalid condition: %s", condition);
-    } else if (docker_watch(q, NULL)) {
+        docker_request_refuse(q, 400, "invalid condition: %s", condition);
+    } else if (docker_request_watch(q, NULL)) {
         http_stream(q->http, 200, "application/json");
         (c->task.id ? look : ask)(q);
     }

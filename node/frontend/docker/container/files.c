@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The files of a container: `docker cp`, `export` and `diff`. */
 #include "base/text/base64.h"
-#include "node/frontend/docker/common/archive_transfer.h"
-#include "node/frontend/docker/common/events.h"
-#include "node/frontend/docker/common/find_container.h"
+#include "node/frontend/docker/common/docker_container.h"
+#include "node/frontend/docker/common/docker_event.h"
+#include "node/frontend/docker/common/docker_transfer.h"
 #include "node/frontend/docker/common/routes.h"
 #include "store/level.h"
 
@@ -33,7 +33,7 @@ static void release(struct docker_request *q)
 
 static struct copy *copy_new(struct docker_request *q, const char *path)
 {
-    struct copy *c = docker_state(q, sizeof(*c), release);
+    struct copy *c = docker_request_state(q, sizeof(*c), release);
     str_fill(c->transfer.node, sizeof(c->transfer.node), q->container->node);
     c->path = str_printf("%s%s", *path == '/' ? "" : "/", path);
     return c;
@@ -70,9 +70,9 @@ static void add_stat(struct docker_request *q, const struct copy *c, const char 
     int64_t seconds =
         c->file.modified_s > 0 && c->file.modified_s <= UINT32_MAX ? c->file.modified_s : 0;
     json_auto_t *stat =
-        json_pack("{so sI sI so so}", "name", docker_text(name), "size", (json_int_t)c->file.size,
-                  "mode", mode_of(&c->file), "mtime", docker_time(seconds * 1000), "linkTarget",
-                  docker_text(c->target));
+        json_pack("{so sI sI so so}", "name", docker_json_text(name), "size",
+                  (json_int_t)c->file.size, "mode", mode_of(&c->file), "mtime",
+                  docker_json_time(seconds * 1000), "linkTarget", docker_json_text(c->target));
     cleanup_free char *text = json_dumps(stat, JSON_COMPACT);
     cleanup_free char *encoded = base64_encode(text, strlen(text));
     http_add_header(q->http, "X-Docker-Container-Path-Stat", encoded);
@@ -80,7 +80,7 @@ static void add_stat(struct docker_request *q, const struct copy *c, const char 
 
 static void record(const struct docker_request *q, const char *action)
 {
-    json_auto_t *actor = docker_container_actor(q);
+    json_auto_t *actor = docker_event_actor(q);
     docker_event(q, "container", action, q->container->task.stack, actor);
 }
 
@@ -88,7 +88,7 @@ static void done(struct docker_request *q)
 {
     if (str_equal(http_method(q->http), "PUT"))
         record(q, "extract-to-dir");
-    docker_answer(q, 200, NULL);
+    docker_request_answer(q, 200, NULL);
 }
 
 /* Docker keeps the archive's owners, and tools that put secrets in rely on it. */
@@ -101,8 +101,8 @@ static void unpack(struct docker_request *q)
                                                 .upload = c->transfer.upload,
                                                 .owners = true};
     request.user_owns =
-        docker_flag(q, "copyUIDGID") && store_level(q->daemon->store) >= USER_OWNS_LEVEL;
-    docker_container_job(q, "container.copy_in", &request, done);
+        docker_request_flag(q, "copyUIDGID") && store_level(q->daemon->store) >= USER_OWNS_LEVEL;
+    docker_transfer_job(q, "container.copy_in", &request, done);
 }
 
 static void copy_out(struct docker_request *q)
@@ -115,7 +115,7 @@ static void copy_out(struct docker_request *q)
     if (str_equal(http_method(q->http), "HEAD"))
         return done(q);
     record(q, "archive-path");
-    docker_container_job(q, "container.copy_out", &request, docker_send_upload);
+    docker_transfer_job(q, "container.copy_out", &request, docker_transfer_send_upload);
 }
 
 static void on_look(struct docker_request *q, const struct err *err, const void *reply, void *arg)
@@ -123,34 +123,34 @@ static void on_look(struct docker_request *q, const struct err *err, const void 
     const struct container_path_reply *file = reply;
     struct copy *c = arg;
     if (err)
-        return docker_fail(q, err);
+        return docker_request_fail(q, err);
     if (!c->target)
         record_copy(&container_path_reply_type, file, &c->file);
     if (!*str_or_empty(c->file.kind))
-        return docker_refuse(q, 404, "Could not find the file %s in container %s", c->path,
-                             q->name);
+        return docker_request_refuse(q, 404, "Could not find the file %s in container %s", c->path,
+                                     q->name);
     if (str_equal(file->kind, "link") && c->links++ < LINKS_MAX) {
         cleanup_free char *from = c->target ? c->target : str_copy(c->path);
         const char *to = str_or_empty(file->link);
         c->target = str_printf("%.*s%s", *to == '/' ? 0 : (int)(basename(from) - from), from, to);
         struct container_path_request request = request_for(q, c->target);
-        docker_call(q, "container.look", &request, on_look, c);
+        docker_request_call(q, "container.look", &request, on_look, c);
     } else if (!str_equal(http_method(q->http), "PUT")) {
         copy_out(q);
     } else if (!str_equal(file->kind, "folder")) {
-        docker_refuse(q, 400, "%s is not a directory", c->path);
+        docker_request_refuse(q, 400, "%s is not a directory", c->path);
     } else {
-        docker_receive(q, unpack);
+        docker_transfer_receive(q, unpack);
     }
 }
 
 static void archive(struct docker_request *q)
 {
-    if (!*docker_query(q, "path"))
-        return docker_refuse(q, 400, "path cannot be empty");
-    struct copy *c = copy_new(q, docker_query(q, "path"));
+    if (!*docker_request_query(q, "path"))
+        return docker_request_refuse(q, 400, "path cannot be empty");
+    struct copy *c = copy_new(q, docker_request_query(q, "path"));
     struct container_path_request request = request_for(q, c->path);
-    docker_call(q, "container.look", &request, on_look, c);
+    docker_request_call(q, "container.look", &request, on_look, c);
 }
 
 static void export_root(struct docker_request *q)
@@ -158,7 +158,7 @@ static void export_root(struct docker_request *q)
     struct container_path_request request = request_for(q, copy_new(q, "/")->path);
     request.bare = true;
     record(q, "export");
-    docker_container_job(q, "container.copy_out", &request, docker_send_upload);
+    docker_transfer_job(q, "container.copy_out", &request, docker_transfer_send_upload);
 }
 
 static bool is_mount_point(const struct container_change_info *change)
@@ -190,27 +190,28 @@ static void on_changes(struct docker_request *q, const struct err *err, const vo
     const struct container_diff_reply *r = reply;
     (void)arg;
     if (err)
-        return docker_fail(q, err);
+        return docker_request_fail(q, err);
     if (r->cut)
-        return docker_refuse(q, 500,
-                             "the container has too many changed files to list (limit %zu): run "
-                             "'wherry container diff' to see the first ones",
-                             r->changes_n);
+        return docker_request_refuse(
+            q, 500,
+            "the container has too many changed files to list (limit %zu): run "
+            "'wherry container diff' to see the first ones",
+            r->changes_n);
     json_t *list = json_array();
     for (size_t i = 0; i < r->changes_n; i++) {
         const struct container_change_info *c = &r->changes[i];
         int kind = str_equal(c->kind, "A") ? 1 : str_equal(c->kind, "D") ? 2 : 0;
         if (is_own_change(r, i))
-            json_array_append_new(list,
-                                  json_pack("{so si}", "Path", docker_text(c->path), "Kind", kind));
+            json_array_append_new(
+                list, json_pack("{so si}", "Path", docker_json_text(c->path), "Kind", kind));
     }
-    docker_answer(q, 200, list);
+    docker_request_answer(q, 200, list);
 }
 
 static void changes(struct docker_request *q)
 {
     struct container_request request = {q->container->node, q->container->local};
-    docker_call(q, "container.diff", &request, on_changes, NULL);
+    docker_request_call(q, "container.diff", &request, on_changes, NULL);
 }
 
 const struct docker_route docker_files_routes[] = {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `docker stats`. Dashboards keep a stream open for every container, so the streams about one node
- * share a sampler: a forked request (docker_fork()) that polls once a second. */
+ * share a sampler: a forked request (docker_request_fork()) that polls once a second. */
+#include "node/frontend/docker/common/docker_stream.h"
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/common/stream.h"
-#include "node/frontend/docker/container/container.h"
+#include "node/frontend/docker/container/container_internal.h"
 
 enum {
     SAMPLE_MS = 1000,
@@ -34,7 +34,7 @@ static struct docker_request *next_watcher(const struct docker_request *fork,
                                            struct docker_request *q)
 {
     do
-        q = docker_next_of(fork, q, release_watcher);
+        q = docker_stream_next_of(fork, q, release_watcher);
     while (q && ((const struct watcher *)q->state)->sampler != fork);
     return q;
 }
@@ -44,7 +44,7 @@ static void release_sampler(struct docker_request *fork)
 {
     struct sampler *s = fork->state;
     for (struct docker_request *q = NULL; (q = next_watcher(fork, q));)
-        docker_after(q, 0, 0, docker_abort);
+        docker_request_after(q, 0, 0, docker_request_abort);
     free(s->node);
 }
 
@@ -135,16 +135,16 @@ static void on_sample(struct docker_request *q, const struct err *err, const voi
     for (size_t i = 0; !err && !u && i < r->containers_n; i++)
         u = str_equal(r->containers[i].id, q->container->local) ? &r->containers[i] : NULL;
     if (failed && !w->sampler)
-        return docker_fail(q, err);
-    if (w->sampler && !u && (!may_run_again(q) || (failed && !docker_may_pass(err))))
-        return docker_end(q);
+        return docker_request_fail(q, err);
+    if (w->sampler && !u && (!may_run_again(q) || (failed && !docker_stream_may_pass(err))))
+        return docker_request_end(q);
     if (failed || w->full) /* a gap is truer than zeros */
         return;
     put_sample(q, u, &out);
     if (!w->stream && first && u && !w->one_shot)
-        return docker_after(q, 0, SAMPLE_MS, ask);
+        return docker_request_after(q, 0, SAMPLE_MS, ask);
     if (!w->stream)
-        return docker_answer_bytes(q, 200, "application/json", &out);
+        return docker_request_answer_bytes(q, 200, "application/json", &out);
     if (first) {
         http_stream(q->http, 200, "application/json");
         w->sampler = sampler_for(q);
@@ -157,7 +157,7 @@ static void ask(struct docker_request *q)
     struct container_request request = {q->container->node, q->container->local};
     struct watcher *w = q->state;
     if (!w->asked)
-        docker_call(q, "container.stats", &request, on_sample, w);
+        docker_request_call(q, "container.stats", &request, on_sample, w);
     w->asked = true;
 }
 
@@ -179,29 +179,29 @@ static void tick(struct docker_request *fork)
     for (struct docker_request *q = NULL; (q = next_watcher(fork, q));)
         n++;
     if (n == 0)
-        return docker_end(fork);
+        return docker_request_end(fork);
     for (struct docker_request *q = NULL; n < TOGETHER_MIN && (q = next_watcher(fork, q));)
         ask(q);
     if (n >= TOGETHER_MIN && !s->asked) {
         s->asked = true;
-        docker_call(fork, "container.stats", &(struct container_request){.node = s->node},
-                    on_samples, s);
+        docker_request_call(fork, "container.stats", &(struct container_request){.node = s->node},
+                            on_samples, s);
     }
-    docker_after(fork, 0, SAMPLE_MS, tick);
+    docker_request_after(fork, 0, SAMPLE_MS, tick);
 }
 
 static struct docker_request *sampler_for(const struct docker_request *q)
 {
     struct docker_request *fork = NULL;
-    while ((fork = docker_next_of(q, fork, release_sampler))) {
+    while ((fork = docker_stream_next_of(q, fork, release_sampler))) {
         const struct sampler *s = fork->state;
-        if (str_equal(s->node, q->container->node) && docker_same_caller(q, fork))
+        if (str_equal(s->node, q->container->node) && docker_stream_same_caller(q, fork))
             return fork;
     }
-    fork = docker_fork(q);
-    struct sampler *s = docker_state(fork, sizeof(*s), release_sampler);
+    fork = docker_request_fork(q);
+    struct sampler *s = docker_request_state(fork, sizeof(*s), release_sampler);
     s->node = str_copy(q->container->node);
-    docker_after(fork, 0, SAMPLE_MS, tick);
+    docker_request_after(fork, 0, SAMPLE_MS, tick);
     return fork;
 }
 
@@ -214,13 +214,13 @@ static void on_room(void *arg)
 
 static void stats(struct docker_request *q)
 {
-    struct watcher *w = docker_state(q, sizeof(*w), release_watcher);
+    struct watcher *w = docker_request_state(q, sizeof(*w), release_watcher);
     cleanup_of(node) struct node node = {0};
     store_find(q->daemon->store, TABLE_NODE, q->container->node, &node);
     w->cpus = node.cpu_milli > 0 ? (node.cpu_milli + 999) / 1000 : 1;
-    w->stream = !http_query(q->http, "stream") || docker_flag(q, "stream");
-    w->one_shot = docker_flag(q, "one-shot");
-    if (!w->stream || docker_watch(q, &(struct http_events){.on_room = on_room}))
+    w->stream = !http_query(q->http, "stream") || docker_request_flag(q, "stream");
+    w->one_shot = docker_request_flag(q, "one-shot");
+    if (!w->stream || docker_request_watch(q, &(struct http_events){.on_room = on_room}))
         ask(q);
 }
 

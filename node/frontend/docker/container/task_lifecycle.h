@@ -16,9 +16,9 @@ struct docker_request;
 /* Stop the task, and answer when its node reports that nothing runs. @grace_ms is the time from the
  * stop signal to the kill, and is stored as task.stop_grace_ms. Answers 409 if some node's release
  * is too old for this. */
-void docker_task_stop(struct docker_request *q, int64_t grace_ms);
+void task_lifecycle_stop(struct docker_request *q, int64_t grace_ms);
 
 /* Start a task that was stopped, and answer once it has been started. */
-void docker_task_start(struct docker_request *q);
+void task_lifecycle_start(struct docker_request *q);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `docker top`. Docker runs ps with the client's arguments; we support only -o. */
-#include "node/frontend/docker/common/events.h"
-#include "node/frontend/docker/container/container.h"
+#include "node/frontend/docker/common/docker_event.h"
+#include "node/frontend/docker/container/container_internal.h"
 
 enum column_kind {
     COLUMN_USER,
@@ -66,7 +66,7 @@ static json_t *program_of(const char *command)
 {
     cleanup_free char *path = str_printf("%.*s", (int)strcspn(command, " "), command);
     cleanup_free char *name = str_printf("%.*s", PROGRAM_MAX, basename(path));
-    return docker_text(name);
+    return docker_json_text(name);
 }
 
 /* "[[DD-]hh:]mm:ss" */
@@ -89,7 +89,7 @@ static json_t *cell(enum column_kind kind, const struct container_process_info *
     int seconds = (int)(p->cpu_ms / 1000);
     switch (kind) {
     case COLUMN_USER:
-        return docker_text(p->user);
+        return docker_json_text(p->user);
     case COLUMN_UID:
         return json_sprintf("%" PRId64, p->uid);
     case COLUMN_PID:
@@ -107,11 +107,11 @@ static json_t *cell(enum column_kind kind, const struct container_process_info *
     case COLUMN_TIME:
         return json_sprintf("%02d:%02d:%02d", seconds / 3600, seconds / 60 % 60, seconds % 60);
     case COLUMN_COMMAND:
-        return docker_text(p->command);
+        return docker_json_text(p->command);
     case COLUMN_PROGRAM:
         return program_of(str_or_empty(p->command));
     case COLUMN_STATE:
-        return docker_text(p->state);
+        return docker_json_text(p->state);
     case COLUMN_RSS:
         return json_sprintf("%" PRId64, p->rss_bytes / 1024);
     case COLUMN_THREADS:
@@ -130,9 +130,9 @@ static void on_processes(struct docker_request *q, const struct err *err, const 
     const struct container_top_reply *r = reply;
     const struct layout *layout = arg;
     if (err && err->code == ERR_NOTFOUND)
-        return docker_refuse(q, 409, "container %s is not running", q->container->id);
+        return docker_request_refuse(q, 409, "container %s is not running", q->container->id);
     if (err)
-        return docker_fail(q, err);
+        return docker_request_fail(q, err);
     json_t *titles = json_array(), *rows = json_array();
     for (size_t k = 0; k < layout->n; k++)
         json_array_append_new(titles, json_string(layout->columns[k]->title));
@@ -142,9 +142,9 @@ static void on_processes(struct docker_request *q, const struct err *err, const 
             json_array_append_new(row, cell(layout->columns[k]->kind, &r->processes[i]));
         json_array_append_new(rows, row);
     }
-    json_auto_t *actor = docker_container_actor(q);
+    json_auto_t *actor = docker_event_actor(q);
     docker_event(q, "container", "top", q->container->task.stack, actor);
-    docker_answer(q, 200, json_pack("{so so}", "Titles", titles, "Processes", rows));
+    docker_request_answer(q, 200, json_pack("{so so}", "Titles", titles, "Processes", rows));
 }
 
 /* @names is "pid,comm". */
@@ -184,10 +184,10 @@ static int read_layout(const char *arguments, struct layout *layout, struct err 
 void docker_top(struct docker_request *q)
 {
     struct container_request request = {q->container->node, q->container->local};
-    struct layout *layout = docker_state(q, sizeof(*layout), NULL);
+    struct layout *layout = docker_request_state(q, sizeof(*layout), NULL);
     struct err err;
-    if (read_layout(docker_query(q, "ps_args"), layout, &err) < 0)
-        docker_refuse(q, 501, "%s", err.msg);
+    if (read_layout(docker_request_query(q, "ps_args"), layout, &err) < 0)
+        docker_request_refuse(q, 501, "%s", err.msg);
     else
-        docker_call(q, "container.top", &request, on_processes, layout);
+        docker_request_call(q, "container.top", &request, on_processes, layout);
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `docker build`, in the protocol from before BuildKit, on the node that suits best. */
-#include "node/frontend/docker/common/events.h"
+#include "node/frontend/docker/common/docker_event.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/frontend/docker/image/buildkit_refusal.h"
-#include "node/frontend/docker/image/cluster_images.h"
-#include "node/frontend/docker/image/pull_push_login.h"
-#include "node/frontend/docker/swarm/networks.h"
+#include "node/frontend/docker/image/buildkit.h"
+#include "node/frontend/docker/image/docker_catalog.h"
+#include "node/frontend/docker/image/docker_logins.h"
+#include "node/frontend/docker/swarm/docker_network.h"
 #include "store/level.h"
 
 #define STACK "docker" /* whose cache all these builds share */
@@ -17,12 +17,12 @@ enum {
 
 static void no_buildkit(struct docker_request *q)
 {
-    docker_refuse(q, 501, DOCKER_NO_BUILDKIT);
+    docker_request_refuse(q, 501, DOCKER_NO_BUILDKIT);
 }
 
 static json_t *json_query(const struct docker_request *q, const char *name)
 {
-    const char *text = docker_query(q, name);
+    const char *text = docker_request_query(q, name);
     return json_loads(*text ? text : "null", JSON_DECODE_ANY, NULL);
 }
 
@@ -32,8 +32,8 @@ static void read_all(const struct docker_request *q, const char *name, char ***r
     const char *key, *value;
     for (size_t i = 0; (key = http_query_at(q->http, i, &value)); i++)
         if (str_equal(key, name) && *value)
-            json_array_append_new(list, docker_text(value));
-    docker_read_strings(list, ret, ret_n);
+            json_array_append_new(list, docker_json_text(value));
+    docker_json_read_strings(list, ret, ret_n);
 }
 
 /* An argument that is null keeps the Dockerfile's default. */
@@ -73,7 +73,8 @@ static int read_network(const struct docker_request *q, const char *text, struct
 static int read_order(const struct docker_request *q, struct build_order *order, struct err *err)
 {
     const struct docker_catalog *c = q->state;
-    const char *file = docker_query(q, "dockerfile"), *network = docker_query(q, "networkmode");
+    const char *file = docker_request_query(q, "dockerfile"),
+               *network = docker_request_query(q, "networkmode");
     json_auto_t *cache_from = json_query(q, "cachefrom");
     json_auto_t *outputs = json_query(q, "outputs");
     struct recipe *recipe = &order->recipe;
@@ -82,20 +83,20 @@ static int read_order(const struct docker_request *q, struct build_order *order,
         .image = str_copy(docker_catalog_name_at(c, 0)),
         .archive = str_copy(c->transfer.upload),
         .dockerfile_name = str_copy(*file ? file : "Dockerfile"),
-        .recipe = {.whole_context = true, .target = str_copy(docker_query(q, "target"))},
-        .no_cache = docker_flag(q, "nocache"),
-        .pull = docker_flag(q, "pull"),
-        .shm_bytes = strtoll(docker_query(q, "shmsize"), NULL, 10),
-        .limits.memory_bytes = strtoll(docker_query(q, "memory"), NULL, 10)};
-    docker_read_strings(c->names, &order->tags, &order->tags_n);
-    docker_read_strings(cache_from, &order->cache_from, &order->cache_from_n);
-    docker_read_logins(q, &order->logins, &order->logins_n);
+        .recipe = {.whole_context = true, .target = str_copy(docker_request_query(q, "target"))},
+        .no_cache = docker_request_flag(q, "nocache"),
+        .pull = docker_request_flag(q, "pull"),
+        .shm_bytes = strtoll(docker_request_query(q, "shmsize"), NULL, 10),
+        .limits.memory_bytes = strtoll(docker_request_query(q, "memory"), NULL, 10)};
+    docker_json_read_strings(c->names, &order->tags, &order->tags_n);
+    docker_json_read_strings(cache_from, &order->cache_from, &order->cache_from_n);
+    docker_logins_read(q, &order->logins, &order->logins_n);
     read_all(q, "platform", &recipe->platforms, &recipe->platforms_n);
     read_all(q, "extrahosts", &recipe->extra_hosts, &recipe->extra_hosts_n);
     if (!read_map(q, "buildargs", &recipe->args, &recipe->args_n) ||
         !read_map(q, "labels", &recipe->labels, &recipe->labels_n))
         return err_set(err, ERR_INVALID, "buildargs and labels must be JSON objects");
-    if (*docker_query(q, "remote"))
+    if (*docker_request_query(q, "remote"))
         return err_set(err, ERR_UNSUPPORTED,
                        "remote build contexts are not supported: download the context and build "
                        "from the directory");
@@ -104,7 +105,7 @@ static int read_order(const struct docker_request *q, struct build_order *order,
     if (json_array_size(outputs) > 0)
         return err_set(err, ERR_UNSUPPORTED,
                        "--output is not supported: build an image, then use 'docker cp'");
-    if (docker_flag(q, "squash"))
+    if (docker_request_flag(q, "squash"))
         return err_set(err, ERR_UNSUPPORTED,
                        "--squash is not supported: copy the files into a final build stage");
     return 0;
@@ -120,17 +121,17 @@ static void built(struct docker_request *q)
 {
     const struct docker_catalog *c = q->state;
     const char *digest = c->transfer.digest, *name;
-    bool quiet = docker_flag(q, "q");
+    bool quiet = docker_request_flag(q, "q");
     docker_catalog_say(q, json_pack("{s{ss}}", "aux", "ID", digest));
     say(q, quiet ? json_sprintf("%s\n", digest)
                  : json_sprintf("Successfully built %.12s\n", digest + strlen("sha256:")));
     for (size_t i = 0; (name = docker_catalog_name_at(c, i)) && !str_starts(name, DOCKER_UNTAGGED);
          i++) {
         if (!quiet)
-            say(q, json_sprintf("Successfully tagged %s\n", docker_familiar(name)));
-        docker_image_event(q, "tag", digest, name);
+            say(q, json_sprintf("Successfully tagged %s\n", docker_catalog_familiar(name)));
+        docker_event_image(q, "tag", digest, name);
     }
-    docker_end(q);
+    docker_request_end(q);
 }
 
 static void ask_lines(void *arg);
@@ -142,7 +143,8 @@ static void on_lines(struct docker_request *q, const struct err *err, const void
     struct err failed;
     if (err)
         return docker_catalog_fail(q, err);
-    bool room = !*str_or_empty(r->lines) || docker_flag(q, "q") || say(q, docker_text(r->lines));
+    bool room = !*str_or_empty(r->lines) || docker_request_flag(q, "q") ||
+                say(q, docker_json_text(r->lines));
     const char *digest = strchr(str_or_empty(r->result.image), '@');
     c->bytes = r->offset;
     if (!r->done) {
@@ -166,7 +168,7 @@ static void ask_lines(void *arg)
     struct build_read_request request = {
         .node = c->transfer.node, .id = c->build, .offset = c->bytes};
     if (*c->build)
-        docker_call(q, "build.read", &request, on_lines, c);
+        docker_request_call(q, "build.read", &request, on_lines, c);
 }
 
 static void warn_of_ignored(struct docker_request *q)
@@ -181,7 +183,7 @@ static void warn_of_ignored(struct docker_request *q)
                                              {"securityopt", "--security-opt"},
                                              {"ulimits", "--ulimit"}};
     for (size_t i = 0; i < ARRAY_SIZE(options); i++) {
-        const char *value = docker_query(q, options[i][0]);
+        const char *value = docker_request_query(q, options[i][0]);
         if (*value && !str_equal(value, "0") && !str_equal(value, "null") &&
             !str_equal(value, "[]"))
             say(q, json_sprintf("warning: %s is ignored in builds\n", options[i][1]));
@@ -194,12 +196,12 @@ static void on_started(struct docker_request *q, const struct err *err, const vo
     const struct build_start_reply *r = reply;
     struct docker_catalog *c = arg;
     if (err)
-        return docker_fail(q, err);
+        return docker_request_fail(q, err);
     str_fill(c->build, sizeof(c->build), str_or_empty(r->id));
-    if (!docker_watch(q, &(struct http_events){.on_room = ask_lines}))
+    if (!docker_request_watch(q, &(struct http_events){.on_room = ask_lines}))
         return;
-    bool host = str_equal(docker_query(q, "networkmode"), "host");
-    if (!docker_flag(q, "q")) {
+    bool host = str_equal(docker_request_query(q, "networkmode"), "host");
+    if (!docker_request_flag(q, "q")) {
         say(q, json_sprintf("Building on %s%s\n", c->transfer.node,
                             host ? ", in an isolated network instead of the host network" : ""));
         warn_of_ignored(q);
@@ -214,8 +216,8 @@ static void start(struct docker_request *q)
         .node = str_copy(c->transfer.node)};
     struct err err;
     if (read_order(q, &request.order, &err) < 0) /* its network may have gone during the upload */
-        return docker_fail(q, &err);
-    docker_call(q, "build.start", &request, on_started, c);
+        return docker_request_fail(q, &err);
+    docker_request_call(q, "build.start", &request, on_started, c);
 }
 
 static void on_builder(struct docker_request *q, const struct err *err, const void *reply,
@@ -224,12 +226,12 @@ static void on_builder(struct docker_request *q, const struct err *err, const vo
     const struct build_find_reply *r = reply;
     struct docker_catalog *c = arg;
     if (err)
-        return docker_fail(q, err);
+        return docker_request_fail(q, err);
     if (r->found_n == 0 || !*str_or_empty(r->found->node))
-        return docker_refuse(q, 503, "no node can build this image: %s",
-                             r->found_n ? str_or_empty(r->found->problem) : "");
+        return docker_request_refuse(q, 503, "no node can build this image: %s",
+                                     r->found_n ? str_or_empty(r->found->problem) : "");
     str_fill(c->transfer.node, sizeof(c->transfer.node), r->found->node);
-    docker_receive(q, start);
+    docker_transfer_receive(q, start);
 }
 
 static void build(struct docker_request *q)
@@ -238,7 +240,7 @@ static void build(struct docker_request *q)
     cleanup_of(build_order) struct build_order order = {0};
     const char *key, *value;
     struct err err;
-    if (str_equal(docker_query(q, "version"), "2"))
+    if (str_equal(docker_request_query(q, "version"), "2"))
         return no_buildkit(q);
     for (size_t i = 0; (key = http_query_at(q->http, i, &value)); i++)
         if (str_equal(key, "t") && *value && !docker_catalog_name(q, value, ""))
@@ -246,12 +248,12 @@ static void build(struct docker_request *q)
     if (json_array_size(c->names) == 0)
         docker_catalog_name(q, NULL, "");
     if (read_order(q, &order, &err) < 0)
-        return docker_fail(q, &err);
+        return docker_request_fail(q, &err);
     struct build_wish wish = {.image = order.image,
                               .platforms = order.recipe.platforms,
                               .platforms_n = order.recipe.platforms_n};
     struct build_find_request request = {.stack = order.stack, .wishes = &wish, .wishes_n = 1};
-    docker_call(q, "build.find", &request, on_builder, c);
+    docker_request_call(q, "build.find", &request, on_builder, c);
 }
 
 static void prune_next(struct docker_request *q, const struct err *err,
@@ -259,10 +261,10 @@ static void prune_next(struct docker_request *q, const struct err *err,
 {
     struct docker_catalog *c = q->state;
     if (err)
-        return docker_fail(q, err);
+        return docker_request_fail(q, err);
     c->bytes += done ? done->bytes : 0;
     if (c->at == c->nodes_n)
-        return docker_answer(
+        return docker_request_answer(
             q, 200, json_pack("{s[] sI}", "CachesDeleted", "SpaceReclaimed", (json_int_t)c->bytes));
     struct image_prune_request request = {.node = c->nodes[c->at++].name, .builds = true};
     docker_catalog_job(q, request.node, "image.prune", &request, prune_next);
@@ -275,7 +277,8 @@ static void prune(struct docker_request *q)
                                          "min-free-space"};
     bool keeps = json_object_size(q->filters) > 0;
     for (size_t i = 0; i < ARRAY_SIZE(limits); i++)
-        keeps |= *docker_query(q, limits[i]) && !str_equal(docker_query(q, limits[i]), "0");
+        keeps |= *docker_request_query(q, limits[i]) &&
+                 !str_equal(docker_request_query(q, limits[i]), "0");
     struct docker_catalog *c = docker_catalog_new(q);
     c->at = keeps ? c->nodes_n : 0;
     prune_next(q, NULL, NULL);
@@ -286,6 +289,6 @@ const struct docker_route docker_build_routes[] = {
     {"POST", "/build/prune", prune, "image.prune", 0},
     {"POST", "/build/cancel", no_buildkit, "cluster.status", 0},
     {"POST", "/session", no_buildkit, "cluster.status", 0},
-    {"POST", "/grpc", docker_refuse_grpc, "cluster.status", 0},
+    {"POST", "/grpc", buildkit_refuse, "cluster.status", 0},
     {0},
 };

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `docker load` and `docker save`. */
-#include "node/frontend/docker/common/events.h"
+#include "node/frontend/docker/common/docker_event.h"
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/image/cluster_images.h"
+#include "node/frontend/docker/image/docker_catalog.h"
 
 static void loaded(struct docker_request *q)
 {
@@ -11,13 +11,14 @@ static void loaded(struct docker_request *q)
         const struct image_copy *copy = docker_catalog_find(q, docker_catalog_name_at(c, i));
         if (!copy)
             return;
-        json_t *line = docker_is_tag(copy)
-                           ? json_sprintf("Loaded image: %s\n", docker_familiar(copy->info.name))
-                           : json_sprintf("Loaded image ID: %s\n", copy->info.digest);
+        json_t *line =
+            docker_catalog_is_tag(copy)
+                ? json_sprintf("Loaded image: %s\n", docker_catalog_familiar(copy->info.name))
+                : json_sprintf("Loaded image ID: %s\n", copy->info.digest);
         docker_catalog_say(q, json_pack("{so}", "stream", line));
-        docker_image_event(q, "load", copy->info.digest, copy->info.name);
+        docker_event_image(q, "load", copy->info.digest, copy->info.name);
     }
-    docker_end(q);
+    docker_request_end(q);
 }
 
 static void on_load(struct docker_request *q, const struct err *err,
@@ -29,7 +30,7 @@ static void on_load(struct docker_request *q, const struct err *err,
     if (err)
         return docker_catalog_fail(q, err);
     json_decref(c->names);
-    c->names = docker_strings(done->names, done->names_n);
+    c->names = docker_json_strings(done->names, done->names_n);
     docker_catalog_spread(q, loaded);
 }
 
@@ -43,9 +44,9 @@ static void load_received(struct docker_request *q)
 static void load(struct docker_request *q)
 {
     docker_catalog_new(q)->shows_progress =
-        http_query(q->http, "quiet") && !docker_flag(q, "quiet");
+        http_query(q->http, "quiet") && !docker_request_flag(q, "quiet");
 
-    docker_receive(q, load_received);
+    docker_transfer_receive(q, load_received);
 }
 
 static void ask_piece(void *arg);
@@ -55,16 +56,16 @@ static void on_piece(struct docker_request *q, const struct err *err, const void
     const struct image_save_reply *r = reply;
     struct docker_catalog *c = arg;
     if (err)
-        return *c->save ? docker_abort(q) : docker_fail(q, err);
+        return *c->save ? docker_request_abort(q) : docker_request_fail(q, err);
     if (!*c->save) {
         str_fill(c->save, sizeof(c->save), str_or_empty(r->id));
-        if (!docker_watch(q, &(struct http_events){.on_room = ask_piece}))
+        if (!docker_request_watch(q, &(struct http_events){.on_room = ask_piece}))
             return;
         http_stream(q->http, 200, "application/x-tar");
     }
     c->bytes += (int64_t)r->data.len;
     if (r->data.len == 0)
-        docker_end(q);
+        docker_request_end(q);
     else if (http_write(q->http, r->data.data, r->data.len))
         ask_piece(q);
 }
@@ -75,9 +76,9 @@ static void ask_piece(void *arg)
     struct docker_catalog *c = q->state;
     cleanup_of(image_save_request) struct image_save_request request = {
         .node = str_copy(c->transfer.node), .id = str_copy(c->save), .offset = c->bytes};
-    docker_read_strings(c->names, &request.names, &request.names_n);
+    docker_json_read_strings(c->names, &request.names, &request.names_n);
     mem_reuse();
-    docker_call(q, "image.save", &request, on_piece, c);
+    docker_request_call(q, "image.save", &request, on_piece, c);
 }
 
 static void gather(struct docker_request *q);
@@ -88,7 +89,7 @@ static void on_gathered(struct docker_request *q, const struct err *err,
     if (done)
         gather(q);
     else
-        docker_fail(q, err);
+        docker_request_fail(q, err);
 }
 
 static bool is_on(const struct docker_catalog *c, const struct image_info *info, const char *node)
@@ -122,14 +123,15 @@ static void gather(struct docker_request *q)
 static void add_name(struct docker_catalog *c, const char *text)
 {
     if (!docker_catalog_name_tags(c, text))
-        json_array_append_new(c->names, docker_text(text));
+        json_array_append_new(c->names, docker_json_text(text));
 }
 
 static void save_listed(struct docker_request *q)
 {
     const char *key, *value;
     if (http_query_at(q->http, HTTP_QUERY_MAX - 1, &value))
-        return docker_refuse(q, 400, "too many images: save fewer than %d at once", HTTP_QUERY_MAX);
+        return docker_request_refuse(q, 400, "too many images: save fewer than %d at once",
+                                     HTTP_QUERY_MAX);
     if (q->name)
         add_name(q->state, q->name);
     for (size_t i = 0; (key = http_query_at(q->http, i, &value)); i++)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Long operations on images: reporting progress, following jobs, and moving tags on all nodes. */
 #include "base/reason.h"
-#include "node/frontend/docker/image/cluster_images.h"
+#include "node/frontend/docker/image/docker_catalog.h"
 
 bool docker_catalog_say(struct docker_request *q, json_t *json)
 {
@@ -9,17 +9,18 @@ bool docker_catalog_say(struct docker_request *q, json_t *json)
     if (!c->streams)
         http_stream(q->http, 200, "application/json");
     c->streams = true;
-    return docker_write(q, json);
+    return docker_request_write(q, json);
 }
 
 void docker_catalog_fail(struct docker_request *q, const struct err *err)
 {
     const struct docker_catalog *c = q->state;
     if (!c->streams)
-        return docker_fail(q, err);
-    docker_write(q, json_pack("{s{si so} so}", "errorDetail", "code", 1, "message",
-                              docker_text(err->msg), "error", docker_text(err->msg)));
-    docker_end(q);
+        return docker_request_fail(q, err);
+    docker_request_write(q, json_pack("{s{si so} so}", "errorDetail", "code", 1, "message",
+                                      docker_json_text(err->msg), "error",
+                                      docker_json_text(err->msg)));
+    docker_request_end(q);
 }
 
 static void ask_progress(struct docker_request *q);
@@ -39,8 +40,8 @@ static void on_progress(struct docker_request *q, const struct err *err, const v
     const char *text = str_or_empty(p->text), *news = strstr(text, ": ");
     /* With an id and progressDetail, a terminal shows each line in the place of the last. */
     if (c->shows_progress && news && !str_equal(text, c->seen))
-        docker_catalog_say(q, json_pack("{so so s{}}", "id", docker_text(c->job_node), "status",
-                                        docker_text(news + 2), "progressDetail"));
+        docker_catalog_say(q, json_pack("{so so s{}}", "id", docker_json_text(c->job_node),
+                                        "status", docker_json_text(news + 2), "progressDetail"));
     str_fill(c->seen, sizeof(c->seen), text);
     ask_progress(q);
 }
@@ -50,7 +51,7 @@ static void ask_progress(struct docker_request *q)
     struct docker_catalog *c = q->state;
     struct job_request request = {
         .job = c->transfer.job, .seen = c->seen, .wait_ms = DOCKER_WAIT_MS, .node = c->job_node};
-    docker_call(q, "image.progress", &request, on_progress, c);
+    docker_request_call(q, "image.progress", &request, on_progress, c);
 }
 
 static void on_begun(struct docker_request *q, const struct err *err, const void *reply, void *arg)
@@ -69,7 +70,7 @@ void docker_catalog_job(struct docker_request *q, const char *node, const char *
     struct docker_catalog *c = q->state;
     c->on_job = cb;
     str_fill(c->job_node, sizeof(c->job_node), node);
-    docker_call(q, verb, request, on_begun, c);
+    docker_request_call(q, verb, request, on_begun, c);
 }
 
 /* The digest that the name of @old should stand for, or NULL if it stays. */
@@ -77,7 +78,8 @@ static char *newer_digest(const struct docker_catalog *c, const struct image_cop
 {
     bool given = false;
     for (size_t i = 0; i < json_array_size(c->names); i++)
-        given |= docker_is_tag(old) && str_equal(docker_catalog_name_at(c, i), old->info.name);
+        given |=
+            docker_catalog_is_tag(old) && str_equal(docker_catalog_name_at(c, i), old->info.name);
     for (size_t i = 0; given && i < c->copies_n; i++) {
         const struct image_copy *copy = &c->copies[i];
         if (str_equal(copy->node->name, c->transfer.node) &&
@@ -101,7 +103,7 @@ static void on_moved(struct docker_request *q, const struct err *err, const void
         return spread_more(q);
     err_set(&failed, ERR_FAILED,
             "node %s has the new image %s, but updating the older version on node %s failed: %s",
-            c->transfer.node, docker_familiar(old->info.name), old->node->name, err->msg);
+            c->transfer.node, docker_catalog_familiar(old->info.name), old->node->name, err->msg);
     docker_catalog_fail(q, &failed);
 }
 
@@ -114,7 +116,7 @@ static void on_fetched(struct docker_request *q, const struct err *err,
     if (err)
         on_moved(q, err, done, c);
     else
-        docker_call(q, "image.tag", &request, on_moved, c);
+        docker_request_call(q, "image.tag", &request, on_moved, c);
 }
 
 static void spread_more(struct docker_request *q)

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Adds and removes image names on all nodes: `docker tag`, `rmi` and `image prune`. */
-#include "node/frontend/docker/common/events.h"
-#include "node/frontend/docker/common/filters.h"
+#include "node/frontend/docker/common/docker_event.h"
+#include "node/frontend/docker/common/docker_filter.h"
 #include "node/frontend/docker/common/routes.h"
-#include "node/frontend/docker/image/images.h"
+#include "node/frontend/docker/image/docker_images.h"
 #include "node/security/auth/visible_rows.h"
 #include "runtime/image/image.h"
-#include "store/pushed_image.h"
+#include "store/pushed.h"
 
 static void tagged(struct docker_request *q)
 {
     const struct docker_catalog *c = q->state;
-    docker_image_event(q, "tag", c->transfer.digest, docker_catalog_name_at(c, 0));
-    docker_answer(q, 201, NULL);
+    docker_event_image(q, "tag", c->transfer.digest, docker_catalog_name_at(c, 0));
+    docker_request_answer(q, 201, NULL);
 }
 
 static void on_tag(struct docker_request *q, const struct err *err, const void *reply, void *arg)
@@ -20,7 +20,7 @@ static void on_tag(struct docker_request *q, const struct err *err, const void *
     (void)reply;
     (void)arg;
     if (err)
-        docker_fail(q, err);
+        docker_request_fail(q, err);
     else
         docker_catalog_spread(q, tagged);
 }
@@ -34,15 +34,16 @@ static void tag_found(struct docker_request *q)
         return;
     str_fill(t->node, sizeof(t->node), copy->node->name);
     str_fill(t->digest, sizeof(t->digest), copy->info.digest);
-    docker_call(q, "image.tag",
-                &(struct image_tag_request){t->digest, docker_catalog_name_at(c, 0), t->node},
-                on_tag, NULL);
+    docker_request_call(
+        q, "image.tag",
+        &(struct image_tag_request){t->digest, docker_catalog_name_at(c, 0), t->node}, on_tag,
+        NULL);
 }
 
 static void tag(struct docker_request *q)
 {
     docker_catalog_new(q);
-    if (docker_catalog_name(q, docker_query(q, "repo"), docker_query(q, "tag")))
+    if (docker_catalog_name(q, docker_request_query(q, "repo"), docker_request_query(q, "tag")))
         docker_catalog_list(q, tag_found);
 }
 
@@ -52,7 +53,7 @@ static bool stays(const struct docker_catalog *c, const char *digest, bool of_ta
     for (size_t i = 0; i < c->copies_n; i++) {
         const struct image_copy *copy = &c->copies[i];
         if (!copy->chosen && str_equal(copy->info.digest, digest) &&
-            (!of_tag || docker_is_tag(copy)))
+            (!of_tag || docker_catalog_is_tag(copy)))
             return true;
     }
     return false;
@@ -67,9 +68,9 @@ static void choose_image(struct docker_catalog *c, const char *digest)
 static bool report_once(struct docker_catalog *c, const char *key, const char *text)
 {
     for (size_t i = 0; i < json_array_size(c->result); i++)
-        if (str_equal(docker_string(json_array_get(c->result, i), key), text))
+        if (str_equal(docker_json_string(json_array_get(c->result, i), key), text))
             return false;
-    return json_array_append_new(c->result, json_pack("{so}", key, docker_text(text))) == 0;
+    return json_array_append_new(c->result, json_pack("{so}", key, docker_json_text(text))) == 0;
 }
 
 /* The layers that only removed images had, each counted once. */
@@ -95,20 +96,20 @@ static void report(struct docker_request *q)
     struct docker_catalog *c = q->state;
     for (size_t i = 0; i < c->copies_n; i++) {
         const struct image_copy *copy = &c->copies[i];
-        if (copy->chosen && docker_is_tag(copy) &&
-            report_once(c, "Untagged", docker_familiar(copy->info.name)))
-            docker_image_event(q, "untag", copy->info.digest, copy->info.name);
+        if (copy->chosen && docker_catalog_is_tag(copy) &&
+            report_once(c, "Untagged", docker_catalog_familiar(copy->info.name)))
+            docker_event_image(q, "untag", copy->info.digest, copy->info.name);
     }
     for (size_t i = 0; i < c->copies_n; i++) {
         const char *digest = c->copies[i].info.digest;
         if (!stays(c, digest, false) && docker_catalog_users(c, digest) == 0 &&
             report_once(c, "Deleted", digest))
-            docker_image_event(q, "delete", digest, digest);
+            docker_event_image(q, "delete", digest, digest);
     }
-    docker_answer(q, 200,
-                  q->name ? json_incref(c->result)
-                          : json_pack("{sO sI}", "ImagesDeleted", c->result, "SpaceReclaimed",
-                                      reclaimed_bytes(c)));
+    docker_request_answer(q, 200,
+                          q->name ? json_incref(c->result)
+                                  : json_pack("{sO sI}", "ImagesDeleted", c->result,
+                                              "SpaceReclaimed", reclaimed_bytes(c)));
 }
 
 static void remove_chosen(struct docker_request *q);
@@ -120,8 +121,8 @@ static void on_removed(struct docker_request *q, const struct err *err, const vo
     (void)reply;
     copy->chosen = !err || err->code == ERR_NOTFOUND; /* names by digest go with the last tag */
     if (err && !copy->chosen && (q->name || err->code != ERR_BUSY))
-        docker_refuse(q, err->code == ERR_BUSY ? 409 : http_status_of(err->code), "%s: %s",
-                      copy->node->name, err->msg);
+        docker_request_refuse(q, err->code == ERR_BUSY ? 409 : http_status_of(err->code), "%s: %s",
+                              copy->node->name, err->msg);
     else
         remove_chosen(q);
 }
@@ -132,10 +133,11 @@ static void remove_name(struct docker_request *q, const struct err *err, const v
     struct image_copy *copy = arg;
     (void)reply;
     if (err)
-        docker_fail(q, err);
+        docker_request_fail(q, err);
     else
-        docker_call(q, "image.remove", &(struct image_request){copy->info.name, copy->node->name},
-                    on_removed, copy);
+        docker_request_call(q, "image.remove",
+                            &(struct image_request){copy->info.name, copy->node->name}, on_removed,
+                            copy);
 }
 
 static void remove_chosen(struct docker_request *q)
@@ -144,7 +146,7 @@ static void remove_chosen(struct docker_request *q)
     while (c->at < c->copies_n) {
         struct image_copy *copy = &c->copies[c->at++];
         bool used = copy->info.containers > 0;
-        copy->chosen &= used ? docker_is_tag(copy) : *copy->info.name != '\0';
+        copy->chosen &= used ? docker_catalog_is_tag(copy) : *copy->info.name != '\0';
         if (!copy->chosen)
             continue;
         if (!used)
@@ -153,7 +155,7 @@ static void remove_chosen(struct docker_request *q)
         cleanup_free char *spare =
             str_printf(DOCKER_UNTAGGED "%.16s", copy->info.digest + strlen("sha256:"));
         struct image_tag_request request = {copy->info.digest, spare, copy->node->name};
-        return docker_call(q, "image.tag", &request, remove_name, copy);
+        return docker_request_call(q, "image.tag", &request, remove_name, copy);
     }
     report(q);
 }
@@ -213,9 +215,9 @@ static void remove_found(struct docker_request *q)
     json_auto_t *tags = docker_catalog_names(c, found->info.digest, true);
     bool named =
         image_name_parse(q->name, &name, &ignored) == 0 && str_equal(name, found->info.name);
-    bool force = docker_flag(q, "force");
+    bool force = docker_request_flag(q, "force");
     if (!named && !force && json_array_size(tags) > 1)
-        return docker_refuse(
+        return docker_request_refuse(
             q, 409, "conflict: unable to delete %s (must be forced) - image has several names",
             q->name);
     for (size_t i = 0; i < c->copies_n; i++)
@@ -228,7 +230,7 @@ static void remove_found(struct docker_request *q)
         any |= c->copies[i].chosen;
     }
     if (!any || (named && !found->chosen))
-        return docker_refuse(
+        return docker_request_refuse(
             q, 409,
             "conflict: %s is in the cluster's registry: remove it with 'wherry image rm --pushed'",
             q->name);
@@ -236,15 +238,16 @@ static void remove_found(struct docker_request *q)
     for (size_t i = 0; i < c->copies_n && !(force && may_force); i++) {
         const struct image_copy *copy = &c->copies[i];
         if (copy->chosen && copy->info.containers > 0 && !stays(c, copy->info.digest, true))
-            return docker_refuse(q, 409,
-                                 "conflict: unable to delete %s (%s be forced) - image is being "
-                                 "used by a container on %s",
-                                 q->name, may_force ? "must" : "cannot", copy->node->name);
+            return docker_request_refuse(
+                q, 409,
+                "conflict: unable to delete %s (%s be forced) - image is being "
+                "used by a container on %s",
+                q->name, may_force ? "must" : "cannot", copy->node->name);
     }
     if (!is_only_kept(c))
         return remove_chosen(q);
     cleanup_free char *keeper = find_keeper(q, found->info.digest);
-    docker_refuse(
+    docker_request_refuse(
         q, 409,
         "conflict: unable to delete %s (cannot be forced) - image is kept for %s%s, which "
         "runs it or can roll back to it",
@@ -275,7 +278,7 @@ static void prune_described(struct docker_request *q)
     if (!images)
         return;
     for (size_t i = 0; i < json_array_size(images); i++) {
-        const char *digest = docker_string(json_array_get(images, i), "Id");
+        const char *digest = docker_json_string(json_array_get(images, i), "Id");
         if (!is_needed(q, digest))
             choose_image(q->state, digest);
     }
@@ -292,8 +295,8 @@ static void prune(struct docker_request *q)
     const char *dangling =
         json_string_value(json_array_get(json_object_get(q->filters, "dangling"), 0));
     struct err err;
-    if (docker_filters_check(q->filters, "dangling=BOOL label label! until=ONE", &err) < 0)
-        return docker_fail(q, &err);
+    if (docker_filter_check(q->filters, "dangling=BOOL label label! until=ONE", &err) < 0)
+        return docker_request_fail(q, &err);
     if (str_equal(dangling, "false") || str_equal(dangling, "0")) /* here it means: not only */
         json_object_del(q->filters, "dangling");
     else

@@ -2,12 +2,12 @@
 /* Configs and secrets: the newest version of each. Unlike Swarm's they can be given a new content,
  * which rolls out to their services. */
 #include "base/text/base64.h"
-#include "node/frontend/docker/common/filters.h"
+#include "node/frontend/docker/common/docker_filter.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/frontend/docker/common/typed_json.h"
-#include "node/frontend/docker/swarm/in_use_check.h"
-#include "node/frontend/docker/swarm/networks.h"
+#include "node/frontend/docker/common/swarm_json.h"
+#include "node/frontend/docker/swarm/docker_network.h"
+#include "node/frontend/docker/swarm/swarm_use.h"
 #include "node/security/auth/visible_rows.h"
 #include "node/security/trust/contents.h"
 
@@ -35,10 +35,10 @@ static bool is_seen(struct docker_request *q, const struct content *c)
 static json_t *describe(struct docker_request *q, const struct content *c)
 {
     json_t *json = swarm_object(id_of(q, c->base).text, c->created_index, c->created_ms, 0);
-    swarm_put(json, "Spec.Name", json_string(c->base));
-    swarm_put(json, "Spec.Labels", docker_row_labels(c->labels, c->labels_n, stack_of(c)));
+    swarm_json_put(json, "Spec.Name", json_string(c->base));
+    swarm_json_put(json, "Spec.Labels", docker_row_labels(c->labels, c->labels_n, stack_of(c)));
     if (c->kind == CONTENT_CONFIG)
-        swarm_put(json, "Spec.Data", swarm_of_bytes(c->data.data, c->data.len));
+        swarm_json_put(json, "Spec.Data", swarm_json_of_bytes(c->data.data, c->data.len));
     return json;
 }
 
@@ -63,11 +63,11 @@ static void list(struct docker_request *q)
             !docker_filter(f, "names", DOCKER_EXACT, c->base) || !docker_filter_labels(f, labels))
             continue;
         if (stack_of(c))
-            swarm_note_owned(id_of(q, c->base).text);
+            swarm_use_note_owned(id_of(q, c->base).text);
         json_array_append_new(all, describe(q, c));
     }
     record_free_list(&content_type, rows, n);
-    docker_answer(q, 200, all);
+    docker_request_answer(q, 200, all);
 }
 
 /* The name of the only one whose id begins with q->name, as a new string, or NULL. */
@@ -98,10 +98,11 @@ static bool find(struct docker_request *q, struct content *ret)
     }
     if (ret->base && is_seen(q, ret))
         return true;
-    if (!ret->base && str_equal(q->route->method, "DELETE") && swarm_was_owned(q->name))
-        docker_answer(q, 204, NULL);
+    if (!ret->base && str_equal(q->route->method, "DELETE") && swarm_use_was_owned(q->name))
+        docker_request_answer(q, 204, NULL);
     else
-        docker_refuse(q, 404, "%s %.130s not found", content_kind_names[kind_of(q)], q->name);
+        docker_request_refuse(q, 404, "%s %.130s not found", content_kind_names[kind_of(q)],
+                              q->name);
     return false;
 }
 
@@ -109,7 +110,7 @@ static void inspect(struct docker_request *q)
 {
     cleanup_of(content) struct content row = {0};
     if (find(q, &row))
-        docker_answer(q, 200, describe(q, &row));
+        docker_request_answer(q, 200, describe(q, &row));
 }
 
 static int read_spec(struct docker_request *q, struct content_set_request *r, struct err *err)
@@ -117,14 +118,15 @@ static int read_spec(struct docker_request *q, struct content_set_request *r, st
     struct buf data = BUF_INIT;
     *err = (struct err){0};
     r->kind = kind_of(q);
-    r->name = str_copy(swarm_text(q->body, "Name", err));
-    swarm_pairs(q->body, "Labels", &r->labels, &r->labels_n, err);
-    if (!base64_decode(swarm_text(q->body, "Data", err), &data))
-        swarm_refuse(err, "Data must be base64-encoded");
+    r->name = str_copy(swarm_json_text(q->body, "Name", err));
+    swarm_json_pairs(q->body, "Labels", &r->labels, &r->labels_n, err);
+    if (!base64_decode(swarm_json_text(q->body, "Data", err), &data))
+        swarm_json_refuse(err, "Data must be base64-encoded");
     r->data = (struct bytes){(unsigned char *)data.data, data.len};
-    if (*swarm_text(q->body, "Driver.Name", err) || *swarm_text(q->body, "Templating.Name", err))
-        swarm_refuse(err, "%s drivers and templates are not supported: send the final content",
-                     content_kind_names[r->kind]);
+    if (*swarm_json_text(q->body, "Driver.Name", err) ||
+        *swarm_json_text(q->body, "Templating.Name", err))
+        swarm_json_refuse(err, "%s drivers and templates are not supported: send the final content",
+                          content_kind_names[r->kind]);
     return err->code;
 }
 
@@ -132,12 +134,12 @@ static void on_set(struct docker_request *q, const struct err *err, const void *
 {
     (void)reply, (void)arg;
     if (err)
-        docker_fail(q, err);
+        docker_request_fail(q, err);
     else if (str_ends(q->route->path, "/update"))
-        docker_answer(q, 200, NULL);
+        docker_request_answer(q, 200, NULL);
     else
-        docker_answer(q, 201,
-                      json_pack("{ss}", "ID", id_of(q, swarm_text(q->body, "Name", NULL)).text));
+        docker_request_answer(
+            q, 201, json_pack("{ss}", "ID", id_of(q, swarm_json_text(q->body, "Name", NULL)).text));
 }
 
 static void create(struct docker_request *q)
@@ -145,11 +147,11 @@ static void create(struct docker_request *q)
     cleanup_of(content_set_request) struct content_set_request r = {0};
     struct err err;
     if (read_spec(q, &r, &err) < 0)
-        docker_fail(q, &err);
+        docker_request_fail(q, &err);
     else if (r.data.len == 0)
-        docker_refuse(q, 400, "a %s must not be empty", content_kind_names[r.kind]);
+        docker_request_refuse(q, 400, "a %s must not be empty", content_kind_names[r.kind]);
     else
-        docker_call(q, "content.set", &r, on_set, NULL);
+        docker_request_call(q, "content.set", &r, on_set, NULL);
 }
 
 /* `docker stack deploy` sends every content again, also to a stack that wherry deployed. */
@@ -174,16 +176,16 @@ static void update(struct docker_request *q)
     if (!find(q, &row) || !swarm_in_sequence(q, row.created_index))
         return;
     if (read_spec(q, &r, &err) < 0)
-        docker_fail(q, &err);
+        docker_request_fail(q, &err);
     else if (!str_equal(r.name, row.base))
-        docker_refuse(q, 400, "a %s cannot be renamed", content_kind_names[r.kind]);
+        docker_request_refuse(q, 400, "a %s cannot be renamed", content_kind_names[r.kind]);
     else if (r.data.len == 0)
-        docker_refuse(q, 400,
-                      "labels can only be changed together with the content: send Data too");
+        docker_request_refuse(
+            q, 400, "labels can only be changed together with the content: send Data too");
     else if (stack_of(&row) && is_unchanged(q->daemon, &row, &r.data))
-        docker_answer(q, 200, NULL);
+        docker_request_answer(q, 200, NULL);
     else
-        docker_call(q, "content.set", &r, on_set, NULL);
+        docker_request_call(q, "content.set", &r, on_set, NULL);
 }
 
 static void remove_one(struct docker_request *q)
@@ -192,10 +194,10 @@ static void remove_one(struct docker_request *q)
     if (!find(q, &row))
         return;
     if (stack_of(&row))
-        swarm_remove_owned(q, content_kind_names[row.kind], row.base, row.stack);
-    else if (!swarm_await_unused(q, content_kind_names[row.kind], row.base))
-        docker_call(q, "content.remove", &(struct content_request){row.kind, row.base},
-                    docker_on_done, NULL);
+        swarm_use_remove_owned(q, content_kind_names[row.kind], row.base, row.stack);
+    else if (!swarm_use_await_none(q, content_kind_names[row.kind], row.base))
+        docker_request_call(q, "content.remove", &(struct content_request){row.kind, row.base},
+                            docker_request_on_done, NULL);
 }
 
 const struct docker_route docker_contents_routes[] = {

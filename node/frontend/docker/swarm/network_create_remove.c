@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Networks, created, removed and pruned. */
 #include "base/net/netip.h"
-#include "node/frontend/docker/common/filters.h"
+#include "node/frontend/docker/common/docker_filter.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/frontend/docker/common/typed_json.h"
-#include "node/frontend/docker/container/disconnect_removed_network.h"
-#include "node/frontend/docker/swarm/in_use_check.h"
-#include "node/frontend/docker/swarm/networks.h"
+#include "node/frontend/docker/common/swarm_json.h"
+#include "node/frontend/docker/container/removed_network.h"
+#include "node/frontend/docker/swarm/docker_network.h"
+#include "node/frontend/docker/swarm/swarm_use.h"
 #include "store/level.h"
 #include "store/network/network_gateway.h"
 #include "store/network/reserved_address.h"
@@ -24,18 +24,18 @@ static bool is_in_subnet(const char *text, const char *subnet_text)
 
 static void read_reserved(struct docker_request *q, json_t *range, json_t *notes, struct err *err)
 {
-    json_t *addresses = swarm_map(range, "AuxiliaryAddresses", err), *value;
+    json_t *addresses = swarm_json_map(range, "AuxiliaryAddresses", err), *value;
     const char *name;
     json_object_foreach (addresses, name, value) {
-        const char *text = swarm_text(value, "", err);
+        const char *text = swarm_json_text(value, "", err);
         cleanup_free char *key = str_printf(RESERVED_ADDRESS_LABEL "%s", name);
         if (store_level(q->daemon->store) < RESERVED_ADDRESS_LEVEL)
-            swarm_refuse(
+            swarm_json_refuse(
                 err,
                 "auxiliary addresses (--aux-address) require Wherry version 0.10 on all nodes");
-        if (strchr(text, ':') || !is_in_subnet(text, swarm_text(range, "Subnet", err)))
-            swarm_refuse(err, "auxiliary address '%.50s' is not an IPv4 address in its subnet",
-                         text);
+        if (strchr(text, ':') || !is_in_subnet(text, swarm_json_text(range, "Subnet", err)))
+            swarm_json_refuse(err, "auxiliary address '%.50s' is not an IPv4 address in its subnet",
+                              text);
         json_object_set_new(notes, key, json_string(text));
     }
 }
@@ -43,19 +43,20 @@ static void read_reserved(struct docker_request *q, json_t *range, json_t *notes
 static void read_range(json_t *range, struct network_create_request *r, json_t *notes,
                        struct err *err)
 {
-    const char *subnet = swarm_text(range, "Subnet", err),
-               *gateway = swarm_text(range, "Gateway", err);
+    const char *subnet = swarm_json_text(range, "Subnet", err),
+               *gateway = swarm_json_text(range, "Gateway", err);
     const bool six = strchr(subnet, ':');
     char **to = six ? &r->subnet6 : &r->subnet;
     if (*to)
-        swarm_refuse(err, "a network can have at most one IPv4 subnet and one IPv6 subnet");
+        swarm_json_refuse(err, "a network can have at most one IPv4 subnet and one IPv6 subnet");
     if (*to || !*subnet || (six && !r->ipv6))
         return;
     if (*gateway && !is_in_subnet(gateway, subnet))
-        swarm_refuse(err, "gateway '%.50s' is not an address in subnet %.50s", gateway, subnet);
+        swarm_json_refuse(err, "gateway '%.50s' is not an address in subnet %.50s", gateway,
+                          subnet);
     *to = str_copy(subnet);
     if (!six)
-        r->ip_range = str_copy(swarm_text(range, "IPRange", err));
+        r->ip_range = str_copy(swarm_json_text(range, "IPRange", err));
     if (r->lan.on && !six)
         r->lan.gateway = str_copy(gateway);
     else if (*gateway)
@@ -69,19 +70,19 @@ static void read_options(json_t *body, struct network_create_request *r, json_t 
 {
     struct pair *options = NULL;
     size_t n = 0;
-    swarm_pairs(body, "Options", &options, &n, err);
+    swarm_json_pairs(body, "Options", &options, &n, err);
     for (size_t i = 0; i < n; i++) {
         const char *key = options[i].key, *value = options[i].value;
         cleanup_free char *note = str_printf(NOTE_PREFIX "option.%s", key);
         if (str_equal(key, "encrypted") && !str_equal(value, "false"))
-            swarm_refuse(err,
-                         "encrypted networks are not supported: run 'wherry network encrypt on' "
-                         "to encrypt all networks, and omit 'encrypted'");
+            swarm_json_refuse(
+                err, "encrypted networks are not supported: run 'wherry network encrypt on' "
+                     "to encrypt all networks, and omit 'encrypted'");
         if (str_ends(key, ".enable_icc") && str_equal(value, "false"))
-            swarm_refuse(
+            swarm_json_refuse(
                 err, "enable_icc=false is not supported: put the containers in separate networks");
         if (str_ends(key, ".host_binding_ipv4") && !str_equal(value, "0.0.0.0"))
-            swarm_refuse(
+            swarm_json_refuse(
                 err, "host_binding_ipv4 is not supported: publish each port as ADDRESS:PORT:PORT");
         if (r->lan.on && str_equal(key, "parent"))
             r->lan.parent = str_copy(value);
@@ -93,45 +94,46 @@ static void read_options(json_t *body, struct network_create_request *r, json_t 
 
 static void read_ipam_options(json_t *body, json_t *notes, struct err *err)
 {
-    json_t *options = swarm_map(body, "IPAM.Options", err), *value;
+    json_t *options = swarm_json_map(body, "IPAM.Options", err), *value;
     const char *name;
-    if (docker_get(body, "IPAM") && !docker_get(body, "IPAM.Options"))
+    if (docker_json_get(body, "IPAM") && !docker_json_get(body, "IPAM.Options"))
         json_object_set_new(notes, NOTE_NO_IPAM_OPTIONS, json_string("true"));
     json_object_foreach (options, name, value) {
         cleanup_free char *key = str_printf(NOTE_PREFIX "ipam.%s", name);
-        json_object_set_new(notes, key, json_string(swarm_text(value, "", err)));
+        json_object_set_new(notes, key, json_string(swarm_json_text(value, "", err)));
     }
 }
 
 static json_t *warning_of(const json_t *body, const struct network *row)
 {
     cleanup_buf struct buf text = BUF_INIT;
-    if (!row->lan.on && json_object_size(docker_get(body, "Options")) > 0)
+    if (!row->lan.on && json_object_size(docker_json_get(body, "Options")) > 0)
         buf_puts(&text, "Wherry ignores driver options");
-    if (json_object_size(docker_get(body, "IPAM.Options")) > 0)
+    if (json_object_size(docker_json_get(body, "IPAM.Options")) > 0)
         buf_printf(&text, "%sWherry ignores IPAM options", text.len ? "; " : "");
     if (row->internal && (pair_get(row->labels, row->labels_n, NETWORK_GATEWAY_LABEL) ||
                           pair_get(row->labels, row->labels_n, NETWORK_GATEWAY6_LABEL)))
         buf_printf(&text, "%sthe containers of an internal network cannot reach its gateway",
                    text.len ? "; " : "");
-    return docker_text(text.data);
+    return docker_json_text(text.data);
 }
 
 static void on_created(struct docker_request *q, const struct err *err, const void *reply,
                        void *arg)
 {
     cleanup_of(network) struct network row = {0};
-    const char *name = swarm_text(q->body, "Name", NULL);
+    const char *name = swarm_json_text(q->body, "Name", NULL);
     const bool exists = store_find(q->daemon->store, TABLE_NETWORK, name, &row) == 0;
     (void)reply, (void)arg;
     if (err && err->code == ERR_EXISTS && exists)
-        docker_refuse(q, 409, "network with name %s already exists", name);
+        docker_request_refuse(q, 409, "network with name %s already exists", name);
     else if (err)
-        docker_fail(q, err);
+        docker_request_fail(q, err);
     else
-        docker_answer(q, 201,
-                      json_pack("{ss so}", "Id", swarm_id(q->daemon, TABLE_NETWORK, row.id).text,
-                                "Warning", warning_of(q->body, &row)));
+        docker_request_answer(q, 201,
+                              json_pack("{ss so}", "Id",
+                                        swarm_id(q->daemon, TABLE_NETWORK, row.id).text, "Warning",
+                                        warning_of(q->body, &row)));
 }
 
 static void create(struct docker_request *q)
@@ -139,18 +141,18 @@ static void create(struct docker_request *q)
     static const char *const drivers[] = {"bridge", "overlay", "macvlan", NULL};
     static const char *const ipams[] = {"default", NULL};
     struct err err = {0};
-    const char *driver = drivers[swarm_choice(q->body, "Driver", drivers, &err)];
+    const char *driver = drivers[swarm_json_choice(q->body, "Driver", drivers, &err)];
     json_auto_t *notes =
         json_pack("{ss ss}", NOTE_PREFIX "driver", driver, NOTE_PREFIX "attachable",
-                  swarm_flag(q->body, "Attachable", &err) ? "true" : "false");
-    json_t *ranges = swarm_list(q->body, "IPAM.Config", &err),
-           *four = swarm_at(q->body, "EnableIPv4", &err);
+                  swarm_json_flag(q->body, "Attachable", &err) ? "true" : "false");
+    json_t *ranges = swarm_json_list(q->body, "IPAM.Config", &err),
+           *four = swarm_json_at(q->body, "EnableIPv4", &err);
     cleanup_of(network_create_request) struct network_create_request r = {
-        .name = str_copy(swarm_text(q->body, "Name", &err)),
-        .ipv6 = swarm_flag(q->body, "EnableIPv6", &err),
-        .internal = swarm_flag(q->body, "Internal", &err),
+        .name = str_copy(swarm_json_text(q->body, "Name", &err)),
+        .ipv6 = swarm_json_flag(q->body, "EnableIPv6", &err),
+        .internal = swarm_json_flag(q->body, "Internal", &err),
         .lan.on = str_equal(driver, "macvlan")};
-    swarm_choice(q->body, "IPAM.Driver", ipams, &err);
+    swarm_json_choice(q->body, "IPAM.Driver", ipams, &err);
     for (size_t i = 0; i < json_array_size(ranges); i++) {
         read_range(json_array_get(ranges, i), &r, notes, &err);
         read_reserved(q, json_array_get(ranges, i), notes, &err);
@@ -159,19 +161,21 @@ static void create(struct docker_request *q)
     read_options(q->body, &r, notes, &err);
     docker_row_read_labels(q, notes, &r.labels, &r.labels_n, &err);
     if (json_is_false(four))
-        swarm_refuse(&err, "IPv4 cannot be disabled; use --ipv6 to add IPv6");
-    if (swarm_flag(q->body, "Ingress", &err))
-        swarm_refuse(&err,
-                     "ingress networks are not supported: Wherry publishes ports without one");
-    if (swarm_flag(q->body, "ConfigOnly", &err) || *swarm_text(q->body, "ConfigFrom.Network", &err))
-        swarm_refuse(&err, "per-node network configuration is not supported: set the subnet and "
-                           "parent on the network itself");
+        swarm_json_refuse(&err, "IPv4 cannot be disabled; use --ipv6 to add IPv6");
+    if (swarm_json_flag(q->body, "Ingress", &err))
+        swarm_json_refuse(&err,
+                          "ingress networks are not supported: Wherry publishes ports without one");
+    if (swarm_json_flag(q->body, "ConfigOnly", &err) ||
+        *swarm_json_text(q->body, "ConfigFrom.Network", &err))
+        swarm_json_refuse(&err,
+                          "per-node network configuration is not supported: set the subnet and "
+                          "parent on the network itself");
     if (err.code)
-        docker_fail(q, &err);
+        docker_request_fail(q, &err);
     else if (docker_network_is_builtin(r.name))
-        docker_refuse(q, 403, "%s is a pre-defined network and cannot be created", r.name);
+        docker_request_refuse(q, 403, "%s is a pre-defined network and cannot be created", r.name);
     else
-        docker_call(q, "network.create", &r, on_created, NULL);
+        docker_request_call(q, "network.create", &r, on_created, NULL);
 }
 
 /* --- remove ----------------------------------------------------------------------------------- */
@@ -179,8 +183,9 @@ static void create(struct docker_request *q)
 static void remove_one(struct docker_request *q)
 {
     cleanup_of(network) struct network row = {0};
-    if (swarm_was_owned(q->name) && swarm_find(q->daemon, TABLE_NETWORK, q->name, &row, NULL) < 0) {
-        docker_answer(q, 204, NULL);
+    if (swarm_use_was_owned(q->name) &&
+        swarm_find(q->daemon, TABLE_NETWORK, q->name, &row, NULL) < 0) {
+        docker_request_answer(q, 204, NULL);
         return;
     }
     record_release(&network_type, &row);
@@ -190,11 +195,13 @@ static void remove_one(struct docker_request *q)
         return;
     cleanup_free char *stack = swarm_stack_name(q->daemon, row.stack_id);
     if (docker_network_is_builtin(row.name))
-        docker_refuse(q, 403, "%s is a pre-defined network and cannot be removed", row.name);
+        docker_request_refuse(q, 403, "%s is a pre-defined network and cannot be removed",
+                              row.name);
     else if (stack)
-        swarm_remove_owned(q, "network", row.name, stack);
-    else if (!docker_network_vacate(q, row.name) && !swarm_await_unused(q, "network", row.name))
-        docker_call(q, "network.remove", &(struct name_request){row.name}, docker_on_done, NULL);
+        swarm_use_remove_owned(q, "network", row.name, stack);
+    else if (!removed_network_vacate(q, row.name) && !swarm_use_await_none(q, "network", row.name))
+        docker_request_call(q, "network.remove", &(struct name_request){row.name},
+                            docker_request_on_done, NULL);
 }
 
 /* --- prune ------------------------------------------------------------------------------------ */
@@ -215,16 +222,16 @@ static void prune_next(struct docker_request *q, const struct err *err, const vo
     struct pruning *p = q->state;
     (void)reply, (void)arg;
     if (err && err->code != ERR_CONFLICT && err->code != ERR_NOTFOUND) {
-        docker_fail(q, err);
+        docker_request_fail(q, err);
         return;
     }
     if (err)
         json_array_remove(p->names, --p->next);
     cleanup_free char *name = str_copy(json_string_value(json_array_get(p->names, p->next++)));
     if (name)
-        docker_call(q, "network.remove", &(struct name_request){name}, prune_next, NULL);
+        docker_request_call(q, "network.remove", &(struct name_request){name}, prune_next, NULL);
     else
-        docker_answer(q, 200, json_pack("{sO}", "NetworksDeleted", p->names));
+        docker_request_answer(q, 200, json_pack("{sO}", "NetworksDeleted", p->names));
 }
 
 static void prune(struct docker_request *q)
@@ -234,11 +241,11 @@ static void prune(struct docker_request *q)
     if (!swarm_filters_known(q, "label label! until=ONE"))
         return;
     if (docker_filter_until(q->filters, daemon_now_ms(q->daemon), &until_ms, &err) < 0) {
-        docker_fail(q, &err);
+        docker_request_fail(q, &err);
         return;
     }
-    struct pruning *p = docker_state(q, sizeof(*p), pruning_release);
-    json_auto_t *uses = swarm_uses(q->daemon);
+    struct pruning *p = docker_request_state(q, sizeof(*p), pruning_release);
+    json_auto_t *uses = swarm_use_list(q->daemon);
     struct network *rows;
     size_t n;
     p->names = json_array();

@@ -3,7 +3,7 @@
  * manager. */
 #include "base/net/hostport.h"
 #include "cluster/raft/consensus.h"
-#include "node/frontend/docker/common/filters.h"
+#include "node/frontend/docker/common/docker_filter.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
 #include "node/frontend/docker/swarm/swarm_spec.h"
@@ -15,26 +15,27 @@ static json_t *describe(struct daemon *d, const struct node *n)
     const char *arch = docker_names_architecture(n->arch);
     json_t *json = swarm_object(swarm_id(d, TABLE_NODE, n->id).text, n->modified_index,
                                 n->joined_ms, n->status_ms);
-    json_t *own = docker_pairs(n->labels, n->labels_n);
+    json_t *own = docker_json_pairs(n->labels, n->labels_n);
     for (size_t i = 0; i < n->assigned_n; i++)
         json_object_del(own, n->assigned[i].key);
-    swarm_put(json, "Spec",
-              json_pack("{so ss ss}", "Labels", docker_pairs(n->assigned, n->assigned_n), "Role",
-                        "manager", "Availability",
-                        availability_names[n->witness ? AVAILABLE_DRAIN : n->availability]));
-    swarm_put(json, "Description",
-              json_pack("{ss s{so so} s{sI sI so} s{so so s[]}}", "Hostname", n->name, "Platform",
-                        "Architecture", docker_text(arch), "OS", docker_text(n->os), "Resources",
-                        "NanoCPUs", (json_int_t)n->cpu_milli * 1000000, "MemoryBytes",
-                        (json_int_t)n->memory_bytes, "GenericResources",
-                        swarm_resources(n->resources, n->resources_n), "Engine", "EngineVersion",
-                        docker_text(n->version), "Labels", own, "Plugins"));
-    swarm_put(json, "Status",
-              json_pack("{ss ss}", "State", up ? "ready" : "down", "Addr",
-                        hostport_host(n->address, host)));
-    swarm_put(json, "ManagerStatus",
-              json_pack("{sb ss ss}", "Leader", consensus_leader(d->consensus) == n->id,
-                        "Reachability", up ? "reachable" : "unreachable", "Addr", n->address));
+    swarm_json_put(json, "Spec",
+                   json_pack("{so ss ss}", "Labels", docker_json_pairs(n->assigned, n->assigned_n),
+                             "Role", "manager", "Availability",
+                             availability_names[n->witness ? AVAILABLE_DRAIN : n->availability]));
+    swarm_json_put(
+        json, "Description",
+        json_pack("{ss s{so so} s{sI sI so} s{so so s[]}}", "Hostname", n->name, "Platform",
+                  "Architecture", docker_json_text(arch), "OS", docker_json_text(n->os),
+                  "Resources", "NanoCPUs", (json_int_t)n->cpu_milli * 1000000, "MemoryBytes",
+                  (json_int_t)n->memory_bytes, "GenericResources",
+                  swarm_resources(n->resources, n->resources_n), "Engine", "EngineVersion",
+                  docker_json_text(n->version), "Labels", own, "Plugins"));
+    swarm_json_put(json, "Status",
+                   json_pack("{ss ss}", "State", up ? "ready" : "down", "Addr",
+                             hostport_host(n->address, host)));
+    swarm_json_put(json, "ManagerStatus",
+                   json_pack("{sb ss ss}", "Leader", consensus_leader(d->consensus) == n->id,
+                             "Reachability", up ? "reachable" : "unreachable", "Addr", n->address));
     return json;
 }
 
@@ -51,8 +52,8 @@ static void list(struct docker_request *q)
     store_list(q->daemon->store, TABLE_NODE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++) {
         json_auto_t *json = describe(q->daemon, &rows[i]);
-        json_auto_t *labels = docker_pairs(rows[i].labels, rows[i].labels_n);
-        if (docker_filter(f, "id", DOCKER_PREFIX, docker_string(json, "ID")) &&
+        json_auto_t *labels = docker_json_pairs(rows[i].labels, rows[i].labels_n);
+        if (docker_filter(f, "id", DOCKER_PREFIX, docker_json_string(json, "ID")) &&
             docker_filter(f, "name", DOCKER_PREFIX, rows[i].name) &&
             docker_filter(f, "role", DOCKER_EXACT, "manager") &&
             docker_filter(f, "membership", DOCKER_EXACT, "accepted") &&
@@ -60,14 +61,14 @@ static void list(struct docker_request *q)
             json_array_append(all, json);
     }
     record_free_list(&node_type, rows, n);
-    docker_answer(q, 200, all);
+    docker_request_answer(q, 200, all);
 }
 
 static void inspect(struct docker_request *q)
 {
     cleanup_of(node) struct node row = {0};
     if (swarm_get(q, TABLE_NODE, &row))
-        docker_answer(q, 200, describe(q->daemon, &row));
+        docker_request_answer(q, 200, describe(q->daemon, &row));
 }
 
 static void on_changed(struct docker_request *q, const struct err *err, const void *reply,
@@ -76,14 +77,14 @@ static void on_changed(struct docker_request *q, const struct err *err, const vo
     const struct node_change_reply *change = reply;
     (void)arg;
     if (err)
-        docker_fail(q, err);
+        docker_request_fail(q, err);
     else if (!change->done)
-        docker_refuse(q, 409,
-                      "%s\n"
-                      "To remove it anyway, use 'wherry node rm --yes'",
-                      str_or_empty(change->warning));
+        docker_request_refuse(q, 409,
+                              "%s\n"
+                              "To remove it anyway, use 'wherry node rm --yes'",
+                              str_or_empty(change->warning));
     else
-        docker_answer(q, 200, NULL);
+        docker_request_answer(q, 200, NULL);
 }
 
 static void update(struct docker_request *q)
@@ -92,44 +93,45 @@ static void update(struct docker_request *q)
     struct err err = {0};
     if (!swarm_get(q, TABLE_NODE, &row) || !swarm_in_sequence(q, row.modified_index))
         return;
-    const char *availability = swarm_text(q->body, "Availability", &err);
+    const char *availability = swarm_json_text(q->body, "Availability", &err);
     cleanup_of(node_set_request) struct node_set_request r = {
         .name = str_copy(row.name),
         .yes = true,
         .availability = str_copy(
             *availability && !row.witness ? availability : availability_names[row.availability])};
-    swarm_pairs(q->body, "Labels", &r.labels, &r.labels_n, &err);
+    swarm_json_pairs(q->body, "Labels", &r.labels, &r.labels_n, &err);
     r.set_labels = r.labels_n + row.assigned_n > 0;
     for (size_t i = 0; i < r.labels_n; i++) {
         const char *key = r.labels[i].key;
         if (!label_key_is_valid(key))
-            swarm_refuse(
+            swarm_json_refuse(
                 &err,
                 "invalid label '%.80s': use at most 63 printable characters, without spaces or '='",
                 key);
         if (pair_get(row.labels, row.labels_n, key) && !pair_get(row.assigned, row.assigned_n, key))
-            swarm_refuse(&err,
-                         "cannot change label %s, because it is set by the daemon of %s: change "
-                         "that daemon's --label option",
-                         key, row.name);
+            swarm_json_refuse(
+                &err,
+                "cannot change label %s, because it is set by the daemon of %s: change "
+                "that daemon's --label option",
+                key, row.name);
     }
-    if (str_equal(swarm_text(q->body, "Role", &err), "worker"))
-        swarm_refuse(&err, "cannot demote a node to worker: every node is a manager, and the "
-                           "cluster chooses its voting nodes automatically");
+    if (str_equal(swarm_json_text(q->body, "Role", &err), "worker"))
+        swarm_json_refuse(&err, "cannot demote a node to worker: every node is a manager, and the "
+                                "cluster chooses its voting nodes automatically");
     if (err.code)
-        docker_fail(q, &err);
+        docker_request_fail(q, &err);
     else
-        docker_call(q, "node.set", &r, on_changed, NULL);
+        docker_request_call(q, "node.set", &r, on_changed, NULL);
 }
 
 static void remove_one(struct docker_request *q)
 {
     cleanup_of(node) struct node row = {0};
     if (swarm_get(q, TABLE_NODE, &row))
-        docker_call(
-            q, "node.remove",
-            &(struct node_remove_request){.name = row.name, .force = docker_flag(q, "force")},
-            on_changed, NULL);
+        docker_request_call(q, "node.remove",
+                            &(struct node_remove_request){.name = row.name,
+                                                          .force = docker_request_flag(q, "force")},
+                            on_changed, NULL);
 }
 
 const struct docker_route docker_nodes_routes[] = {

@@ -33,7 +33,7 @@ static void writing_release(struct docker_request *q)
 static struct writing *writing_begin(struct docker_request *q, const char *stack,
                                      const char *service)
 {
-    struct writing *w = q->state ? q->state : docker_state(q, sizeof(*w), writing_release);
+    struct writing *w = q->state ? q->state : docker_request_state(q, sizeof(*w), writing_release);
     json_decref(w->warnings);
     w->warnings = json_array();
     str_fill(w->stack, sizeof(w->stack), stack);
@@ -49,19 +49,21 @@ static void on_written(struct docker_request *q, const struct err *err, const vo
     (void)reply, (void)arg;
     store_find(q->daemon->store, TABLE_SERVICE, w->title, &row);
     if (err)
-        docker_fail(q, err);
+        docker_request_fail(q, err);
     else
-        docker_answer(q, w->created ? 201 : 200,
-                      json_pack("{ss sO}", "ID", swarm_id(q->daemon, TABLE_SERVICE, row.id).text,
-                                "Warnings", w->warnings));
+        docker_request_answer(q, w->created ? 201 : 200,
+                              json_pack("{ss sO}", "ID",
+                                        swarm_id(q->daemon, TABLE_SERVICE, row.id).text, "Warnings",
+                                        w->warnings));
 }
 
 static void act(struct docker_request *q, const char *action)
 {
     struct writing *w = q->state;
     cleanup_free char *word = str_copy(action);
-    docker_call(q, "service.act", &(struct service_act_request){.name = w->title, .action = word},
-                on_written, NULL);
+    docker_request_call(q, "service.act",
+                        &(struct service_act_request){.name = w->title, .action = word}, on_written,
+                        NULL);
 }
 
 /* If the rollback cannot be foreseen, it says why itself. */
@@ -72,7 +74,7 @@ static void on_foreseen(struct docker_request *q, const struct err *err, const v
     struct writing *w = q->state;
     (void)arg;
     for (size_t i = 0; !err && i < plan->findings_n; i++)
-        json_array_append_new(w->warnings, docker_text(plan->findings[i].message));
+        json_array_append_new(w->warnings, docker_json_text(plan->findings[i].message));
     act(q, "back");
 }
 
@@ -84,7 +86,7 @@ static void on_deployed(struct docker_request *q, const struct err *err, const v
     cleanup_of(stack) struct stack stack = {0};
     store_find(q->daemon->store, TABLE_STACK, w->stack, &stack);
     for (size_t i = 0; !err && i < done->warnings_n; i++)
-        json_array_append_new(w->warnings, docker_text(done->warnings[i]));
+        json_array_append_new(w->warnings, docker_json_text(done->warnings[i]));
     if (err && err->code == ERR_CONFLICT && stack.revision != w->stack_revision &&
         ++w->tries < TRIES_MAX)
         q->route->handler(q);
@@ -102,7 +104,7 @@ static void check_login(struct docker_request *q, const char *image, json_t *war
     struct image_ref ref;
     base64_decode(str_or_empty(http_header(q->http, "X-Registry-Auth")), &text);
     json_auto_t *sent = json_loads(str_or_empty(text.data), 0, NULL);
-    if (!*docker_string(sent, "password") || image_ref_parse(image, &ref, NULL) < 0)
+    if (!*docker_json_string(sent, "password") || image_ref_parse(image, &ref, NULL) < 0)
         return;
     store_find(q->daemon->store, TABLE_REGISTRY, ref.registry, &row);
     if (!*str_or_empty(row.username))
@@ -115,7 +117,7 @@ static void check_login(struct docker_request *q, const char *image, json_t *war
 /* The label may be on the service or on its containers, and replaces what was chosen before. */
 static int read_docker_access(const json_t *body, struct spec *spec, struct err *err)
 {
-    const json_t *label = json_object_get(docker_get(body, "Labels"), DOCKER_ACCESS_LABEL);
+    const json_t *label = json_object_get(docker_json_get(body, "Labels"), DOCKER_ACCESS_LABEL);
     if (label)
         return docker_access_parse(json_string_value(label), &spec->docker, err);
     if (pair_get(spec->labels, spec->labels_n, DOCKER_ACCESS_LABEL))
@@ -133,7 +135,7 @@ static void deploy(struct docker_request *q, const char *stack_name, const char 
     struct err err;
     if (swarm_spec_take(&scope, q->body, stored, &r, w->warnings, &err) < 0 ||
         read_docker_access(q->body, &r.services->spec, &err) < 0) {
-        docker_fail(q, &err);
+        docker_request_fail(q, &err);
         return;
     }
     const bool exists = store_find(q->daemon->store, TABLE_STACK, stack_name, &stack) == 0;
@@ -171,7 +173,7 @@ static void deploy(struct docker_request *q, const char *stack_name, const char 
         free(spec->image);
         spec->image = steal(&spec->auto_update.base);
     }
-    docker_call(q, "stack.deploy", &r, on_deployed, NULL);
+    docker_request_call(q, "stack.deploy", &r, on_deployed, NULL);
 }
 
 static char *lower(const char *text)
@@ -201,27 +203,27 @@ static bool is_taken(struct daemon *d, const char *name, const char *stack, cons
 static void create(struct docker_request *q)
 {
     struct err err = {0};
-    if (!*swarm_text(q->body, "Name", &err)) {
+    if (!*swarm_json_text(q->body, "Name", &err)) {
         uint32_t number;
         random_bytes(&number, sizeof(number));
-        swarm_put(q->body, "Name", json_sprintf("service-%08x", number));
+        swarm_json_put(q->body, "Name", json_sprintf("service-%08x", number));
     }
-    const char *name = swarm_text(q->body, "Name", &err);
+    const char *name = swarm_json_text(q->body, "Name", &err);
     const char *label =
-        json_string_value(json_object_get(docker_get(q->body, "Labels"), SWARM_STACK_LABEL));
+        json_string_value(json_object_get(docker_json_get(q->body, "Labels"), SWARM_STACK_LABEL));
     cleanup_free char *stack = lower(label ? label : SWARM_LOOSE_STACK);
     cleanup_free char *prefix = str_printf("%s_", str_or_empty(label));
     cleanup_free char *service =
         lower(label && str_starts(name, prefix) ? name + strlen(prefix) : name);
     if (!name_is_valid(stack) || !name_is_valid(service))
-        swarm_refuse(
+        swarm_json_refuse(
             &err,
             "name must be valid as a DNS name component: at most 63 letters, digits, '_' and '-'");
     if (err.code)
-        docker_fail(q, &err);
+        docker_request_fail(q, &err);
     else if (is_taken(q->daemon, name, stack, service))
-        docker_refuse(q, 409, "name conflicts with an existing object: service %s already exists",
-                      name);
+        docker_request_refuse(
+            q, 409, "name conflicts with an existing object: service %s already exists", name);
     else
         deploy(q, stack, service, NULL);
 }
@@ -232,15 +234,16 @@ static void update(struct docker_request *q)
     if (!swarm_get(q, TABLE_SERVICE, &row) || !swarm_in_sequence(q, swarm_service_version(&row)))
         return;
     cleanup_free char *name = swarm_service_name(row.stack, row.name, &row.spec);
-    if (!swarm_at(q->body, "Name", NULL))
-        swarm_put(q->body, "Name", json_string(name));
-    if (str_equal(docker_query(q, "rollback"), "previous")) {
+    if (!swarm_json_at(q->body, "Name", NULL))
+        swarm_json_put(q->body, "Name", json_string(name));
+    if (str_equal(docker_request_query(q, "rollback"), "previous")) {
         struct writing *w = writing_begin(q, row.stack, row.name);
-        docker_call(q, "service.foresee",
-                    &(struct dry_run_request){.action = (char[]){"rollback"}, .name = w->title},
-                    on_foreseen, NULL);
-    } else if (!str_equal(swarm_text(q->body, "Name", NULL), name)) {
-        docker_refuse(q, 501, "renaming services is not supported");
+        docker_request_call(
+            q, "service.foresee",
+            &(struct dry_run_request){.action = (char[]){"rollback"}, .name = w->title},
+            on_foreseen, NULL);
+    } else if (!str_equal(swarm_json_text(q->body, "Name", NULL), name)) {
+        docker_request_refuse(q, 501, "renaming services is not supported");
     } else {
         deploy(q, row.stack, row.name, &row.spec);
     }

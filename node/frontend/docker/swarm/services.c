@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Services, listed and inspected, and their logs. */
-#include "node/frontend/docker/common/filters.h"
+#include "node/frontend/docker/common/docker_filter.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/frontend/docker/container/logs.h"
-#include "node/frontend/docker/swarm/networks.h"
+#include "node/frontend/docker/container/docker_logs.h"
+#include "node/frontend/docker/swarm/docker_network.h"
 #include "node/frontend/docker/swarm/swarm_spec.h"
 #include "node/plan/prune.h"
 #include "node/security/auth/visible_rows.h"
@@ -20,7 +20,7 @@ static json_t *endpoint_of(struct daemon *d, const struct service *s, json_t *sp
                 json_pack("{ss so}", "NetworkID", swarm_id(d, TABLE_NETWORK, network.id).text,
                           "Addr", docker_address_json(s->addresses[i].address, network.prefix)));
     }
-    return json_pack("{sO so so}", "Spec", docker_get(spec, "EndpointSpec"), "Ports",
+    return json_pack("{sO so so}", "Spec", docker_json_get(spec, "EndpointSpec"), "Ports",
                      swarm_ports(&s->spec, true), "VirtualIPs", addresses);
 }
 
@@ -40,10 +40,10 @@ static json_t *update_of(const struct service *s)
     if (s->rollout == ROLLOUT_NONE || (over && s->rollout_ms <= s->updated_ms))
         return NULL;
     return json_pack("{ss so so* so}", "State", states[s->rollout][0], "StartedAt",
-                     docker_time(s->revision_ms), "CompletedAt",
-                     over ? docker_time(s->rollout_ms) : NULL, "Message",
-                     docker_text(*str_or_empty(s->rollout_message) ? s->rollout_message
-                                                                   : states[s->rollout][1]));
+                     docker_json_time(s->revision_ms), "CompletedAt",
+                     over ? docker_json_time(s->rollout_ms) : NULL, "Message",
+                     docker_json_text(*str_or_empty(s->rollout_message) ? s->rollout_message
+                                                                        : states[s->rollout][1]));
 }
 
 /* What a rollback goes to. */
@@ -67,7 +67,7 @@ static json_t *job_of(struct daemon *d, const struct service *s)
             last = runs[i];
     record_free_list(&job_run_type, runs, n);
     return json_pack("{s{sI} so}", "JobIteration", "Index", (json_int_t)last.number,
-                     "LastExecution", docker_time(last.started_ms));
+                     "LastExecution", docker_json_time(last.started_ms));
 }
 
 /* NULL: it does not pass the filters. */
@@ -86,15 +86,15 @@ static json_t *describe(struct docker_request *q, const struct service *s)
     /* 'docker stack deploy --prune' itself removes what has this label and is not in its file. */
     if (prune_spares(q->daemon->store, s))
         json_object_del(json_object_get(spec, "Labels"), SWARM_STACK_LABEL);
-    if (!docker_filter_labels(f, docker_get(spec, "Labels")))
+    if (!docker_filter_labels(f, docker_json_get(spec, "Labels")))
         return NULL;
     json_t *json = swarm_object(id.text, swarm_service_version(s), s->created_ms, s->updated_ms);
     json_object_set(json, "Spec", spec);
-    swarm_put(json, "PreviousSpec", previous_of(&scope, s));
-    swarm_put(json, "Endpoint", endpoint_of(q->daemon, s, spec));
-    swarm_put(json, "UpdateStatus", update_of(s));
+    swarm_json_put(json, "PreviousSpec", previous_of(&scope, s));
+    swarm_json_put(json, "Endpoint", endpoint_of(q->daemon, s, spec));
+    swarm_json_put(json, "UpdateStatus", update_of(s));
     if (mode_is_job(s->spec.mode))
-        swarm_put(json, "JobStatus", job_of(q->daemon, s));
+        swarm_json_put(json, "JobStatus", job_of(q->daemon, s));
     return json;
 }
 
@@ -122,11 +122,11 @@ static void on_counts(struct docker_request *q, const struct err *err, const voi
         json_t *json = swarm_is_service(&rows[i]) ? describe(q, &rows[i]) : NULL;
         if (!json)
             continue;
-        swarm_put(json, "ServiceStatus", status_of(counts, rows[i].id));
+        swarm_json_put(json, "ServiceStatus", status_of(counts, rows[i].id));
         json_array_append_new(all, json);
     }
     record_free_list(&service_type, rows, n);
-    docker_answer(q, 200, all);
+    docker_request_answer(q, 200, all);
 }
 
 static void list(struct docker_request *q)
@@ -134,8 +134,8 @@ static void list(struct docker_request *q)
     if (!swarm_filters_known(
             q, "id name label runtime mode=replicated|global|replicated-job|global-job"))
         return;
-    if (docker_flag(q, "status"))
-        docker_call(q, "service.list", NULL, on_counts, NULL);
+    if (docker_request_flag(q, "status"))
+        docker_request_call(q, "service.list", NULL, on_counts, NULL);
     else
         on_counts(q, NULL, NULL, NULL);
 }
@@ -145,7 +145,7 @@ static void inspect(struct docker_request *q)
     cleanup_of(service) struct service row = {0};
     json_object_clear(q->filters);
     if (swarm_get(q, TABLE_SERVICE, &row))
-        docker_answer(q, 200, describe(q, &row));
+        docker_request_answer(q, 200, describe(q, &row));
 }
 
 /* The client makes each line's prefix of these. */

@@ -30,21 +30,21 @@ static json_t *show_field(const struct swarm_scope *scope, const struct swarm_pa
     case PART_OWN:
         break;
     case PART_TEXT:
-        return docker_text(*(char *const *)field);
+        return docker_json_text(*(char *const *)field);
     case PART_FLAG:
         return json_boolean(*(const bool *)field);
     case PART_NUMBER:
         return json_integer(number_of(part, field));
     case PART_NANO:
-        return swarm_of_ms(number_of(part, field));
+        return swarm_json_of_ms(number_of(part, field));
     case PART_RATIO:
         return json_real((double)number_of(part, field) / 1000);
     case PART_CHOICE:
         return json_string(part->words[*(const int *)field]);
     case PART_STRINGS:
-        return docker_strings(*(char **const *)field, *n);
+        return docker_json_strings(*(char **const *)field, *n);
     case PART_PAIRS:
-        return docker_pairs(*(struct pair *const *)field, *n);
+        return docker_json_pairs(*(struct pair *const *)field, *n);
     }
     return NULL;
 }
@@ -62,15 +62,15 @@ json_t *swarm_spec_show(const struct swarm_scope *scope, const struct spec *spec
     for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
         for (const struct swarm_part *part = tables[i]; part->path; part++) {
             json_auto_t *value = show_part(scope, part, spec);
-            if (!swarm_is_empty(value) || part->zero || part->with_zero ||
+            if (!swarm_json_is_empty(value) || part->zero || part->with_zero ||
                 json_object_size(value) > 0)
-                swarm_put(json, part->path, json_incref(value));
+                swarm_json_put(json, part->path, json_incref(value));
         }
     static const char *const objects[] = {"Labels", IN_TASK "Placement", IN_TASK "Resources"};
     for (size_t i = 0; i < ARRAY_SIZE(objects); i++)
-        if (!swarm_at(json, objects[i], NULL))
-            swarm_put(json, objects[i], json_object());
-    swarm_put(json, IN_TASK "Runtime", json_string("container"));
+        if (!swarm_json_at(json, objects[i], NULL))
+            swarm_json_put(json, objects[i], json_object());
+    swarm_json_put(json, IN_TASK "Runtime", json_string("container"));
     return json;
 }
 
@@ -82,13 +82,13 @@ static bool is_alike(json_t *a, json_t *b)
     const char *key;
     json_t *value;
     if (!json_is_object(a) || !json_is_object(b))
-        return json_equal(a, b) || ((!a || !b) && swarm_is_empty(a) && swarm_is_empty(b));
+        return json_equal(a, b) || ((!a || !b) && swarm_json_is_empty(a) && swarm_json_is_empty(b));
     json_object_foreach (a, key, value) {
         if (!is_alike(value, json_object_get(b, key)))
             return false;
     }
     json_object_foreach (b, key, value) {
-        if (!json_object_get(a, key) && !swarm_is_empty(value))
+        if (!json_object_get(a, key) && !swarm_json_is_empty(value))
             return false;
     }
     return true;
@@ -127,30 +127,30 @@ static void take_field(struct swarm_reading *r, const struct swarm_part *part, j
         break;
     case PART_TEXT:
         free(*(char **)field);
-        *(char **)field = str_copy(swarm_text(value, "", r->err));
+        *(char **)field = str_copy(swarm_json_text(value, "", r->err));
         break;
     case PART_FLAG:
-        *(bool *)field = swarm_flag(value, "", r->err);
+        *(bool *)field = swarm_json_flag(value, "", r->err);
         break;
     case PART_NUMBER:
     case PART_NANO:
-        number = (part->kind == PART_NANO ? swarm_ms : swarm_number)(value, "", r->err);
+        number = (part->kind == PART_NANO ? swarm_json_ms : swarm_json_number)(value, "", r->err);
         *(int64_t *)field = value && number == 0 ? part->zero : number;
         break;
     case PART_RATIO:
         if ((value && !json_is_number(value)) || ratio < 0 || ratio > 1)
-            swarm_refuse(r->err, "must be a number from 0 to 1");
+            swarm_json_refuse(r->err, "must be a number from 0 to 1");
         else
             *(int64_t *)field = ((int64_t)(ratio * 10000) + 5) / 10;
         break;
     case PART_CHOICE:
-        *(int *)field = swarm_choice(value, "", part->words, r->err);
+        *(int *)field = swarm_json_choice(value, "", part->words, r->err);
         break;
     case PART_STRINGS:
-        swarm_strings(value, "", field, n, r->err);
+        swarm_json_strings(value, "", field, n, r->err);
         break;
     case PART_PAIRS:
-        swarm_pairs(value, "", field, n, r->err);
+        swarm_json_pairs(value, "", field, n, r->err);
         break;
     }
 }
@@ -172,18 +172,18 @@ static void take_templates(struct swarm_reading *r, json_t *shown, json_t *given
             store_level(r->scope->daemon->store) >= SWARM_TEMPLATE_LEVEL)
             r->spec->templates = true;
         else if (fresh)
-            swarm_refuse(r->err,
-                         "Swarm templates are not expanded here: replace %.*s}} with a value",
-                         (int)strcspn(at, "}"), at);
+            swarm_json_refuse(r->err,
+                              "Swarm templates are not expanded here: replace %.*s}} with a value",
+                              (int)strcspn(at, "}"), at);
     }
 }
 
 static int take_part(struct swarm_reading *r, const struct swarm_part *part, json_t *given)
 {
-    json_t *value = swarm_at(given, part->path, r->err);
+    json_t *value = swarm_json_at(given, part->path, r->err);
     json_auto_t *shown = show_part(r->scope, part, r->stored);
     if (!value && str_equal(part->path, IN_TASK "Networks"))
-        value = swarm_at(given, "Networks", r->err); /* its place before API 1.25 */
+        value = swarm_json_at(given, "Networks", r->err); /* its place before API 1.25 */
     if ((value || part->since <= r->scope->version) &&
         (!r->stored->image || !is_same(part, shown, value))) {
         take_field(r, part, value);
@@ -191,7 +191,7 @@ static int take_part(struct swarm_reading *r, const struct swarm_part *part, jso
             take_templates(r, shown, value);
         if (part->take && r->err->code == 0)
             part->take(r, value);
-        if (part->ignored && !swarm_is_empty(value))
+        if (part->ignored && !swarm_json_is_empty(value))
             swarm_warn(r, "%s is ignored by Wherry", part->path);
     }
     return r->err->code ? err_wrap(r->err, "%s", part->path) : 0;
@@ -200,7 +200,7 @@ static int take_part(struct swarm_reading *r, const struct swarm_part *part, jso
 static void note_part(struct swarm_reading *r, const struct swarm_part *part, json_t *given)
 {
     struct spec *spec = r->spec;
-    json_t *value = swarm_at(given, part->path, NULL);
+    json_t *value = swarm_json_at(given, part->path, NULL);
     json_auto_t *shown = show_field(r->scope, part, spec);
     if (is_same(part, shown, value))
         return;

@@ -18,7 +18,7 @@
 #define WHERRY_NODE_FRONTEND_DOCKER_SWARM_SWARM_SPEC_H
 
 #include "cluster/api/swarm_fields.h"
-#include "node/frontend/docker/common/typed_json.h"
+#include "node/frontend/docker/common/swarm_json.h"
 #include "store/store.h"
 
 struct daemon;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The parts of a ServiceSpec that say what runs in a container, and what it may do. */
 #include "base/base.h"
-#include "base/container/signals.h"
+#include "base/container/container_signal.h"
 #include "base/text/base64.h"
 #include "node/frontend/docker/common/swarm_id.h"
 #include "node/frontend/docker/swarm/swarm_spec_setting.h"
@@ -13,12 +13,12 @@
 static void take_image(struct swarm_reading *r, json_t *value)
 {
     struct spec *spec = r->spec;
-    const char *image = swarm_text(value, "", r->err);
+    const char *image = swarm_json_text(value, "", r->err);
     const char *digest = strchr(str_or_empty(spec->image_digest), '@');
     cleanup_free char *pinned = str_printf("%s%s", str_or_empty(spec->image), str_or_empty(digest));
     cleanup_free char *latest = str_printf("%s:latest", str_or_empty(spec->image));
     if (!*image)
-        swarm_refuse(r->err, "a service requires an image");
+        swarm_json_refuse(r->err, "a service requires an image");
     if (str_equal(image, pinned) || str_equal(image, latest))
         return;
     free(spec->image);
@@ -34,7 +34,7 @@ static void take_image(struct swarm_reading *r, json_t *value)
 static json_t *show_image(const struct swarm_scope *scope, const struct spec *spec)
 {
     (void)scope;
-    return docker_text(spec->image);
+    return docker_json_text(spec->image);
 }
 
 static void take_entrypoint(struct swarm_reading *r, json_t *value)
@@ -60,7 +60,7 @@ static void take_environment(struct swarm_reading *r, json_t *value)
             json_object_setn(map, text, len, json_array_get(value, i));
     }
     spec->environment_n = 0;
-    swarm_pairs(map, "", &pairs, &spec->environment_n, r->err);
+    swarm_json_pairs(map, "", &pairs, &spec->environment_n, r->err);
     for (size_t i = 0; i < spec->environment_n; i++)
         spec->environment[i] = steal(&pairs[i].value);
     record_free_list(&pair_type, pairs, spec->environment_n);
@@ -70,22 +70,23 @@ static void take_hostname(struct swarm_reading *r, json_t *value)
 {
     static const char letters[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
-    const char *name = swarm_text(value, "", r->err);
+    const char *name = swarm_json_text(value, "", r->err);
     if (swarm_template_is(name)) {
         r->spec->templates = true;
     } else if (strstr(name, "{{")) {
         swarm_warn(r, "this template is not supported; each task's host name is SERVICE-SLOT");
         free(steal(&r->spec->hostname));
     } else if (strlen(name) > 63 || name[strspn(name, letters)]) {
-        swarm_refuse(r->err, "invalid host name: use at most 63 letters, digits, '.', '_' and '-'");
+        swarm_json_refuse(r->err,
+                          "invalid host name: use at most 63 letters, digits, '.', '_' and '-'");
     }
 }
 
 static void take_signal(struct swarm_reading *r, json_t *value)
 {
-    const char *name = swarm_text(value, "", r->err);
+    const char *name = swarm_json_text(value, "", r->err);
     if (*name && container_signal_number(name) == 0)
-        swarm_refuse(r->err, "invalid signal: %.40s", name);
+        swarm_json_refuse(r->err, "invalid signal: %.40s", name);
 }
 
 static json_t *show_init(const struct swarm_scope *scope, const struct spec *spec)
@@ -96,7 +97,7 @@ static json_t *show_init(const struct swarm_scope *scope, const struct spec *spe
 
 static void take_init(struct swarm_reading *r, json_t *value)
 {
-    r->spec->options.init = swarm_flag(value, "", r->err) ? INIT_YES : INIT_DEFAULT;
+    r->spec->options.init = swarm_json_flag(value, "", r->err) ? INIT_YES : INIT_DEFAULT;
 }
 
 /* --- health ----------------------------------------------------------------------------------- */
@@ -108,8 +109,8 @@ static json_t *show_test(const struct swarm_scope *scope, const struct spec *spe
     if (h->test_n == 0)
         return h->image_check == IMAGE_CHECK_OFF ? json_pack("[s]", "NONE") : NULL;
     if (h->test_n == 3 && str_equal(h->test[0], "/bin/sh") && str_equal(h->test[1], "-c"))
-        return json_pack("[so]", "CMD-SHELL", docker_text(h->test[2]));
-    json_t *test = docker_strings(h->test, h->test_n);
+        return json_pack("[so]", "CMD-SHELL", docker_json_text(h->test[2]));
+    json_t *test = docker_json_strings(h->test, h->test_n);
     json_array_insert_new(test, 0, json_string("CMD"));
     return test;
 }
@@ -123,16 +124,16 @@ static void take_test(struct swarm_reading *r, json_t *value)
     };
     static const char *const forms[] = {"NONE", "CMD", "CMD-SHELL", NULL};
     struct health_spec *h = &r->spec->health;
-    json_auto_t *words = json_copy(swarm_list(value, "", r->err));
-    const int form = swarm_choice(json_array_get(words, 0), "", forms, r->err);
+    json_auto_t *words = json_copy(swarm_json_list(value, "", r->err));
+    const int form = swarm_json_choice(json_array_get(words, 0), "", forms, r->err);
     const bool given = json_array_remove(words, 0) == 0;
     if (form != NONE && json_array_size(words) == 0)
-        swarm_refuse(r->err, "%s requires a command", forms[form]);
+        swarm_json_refuse(r->err, "%s requires a command", forms[form]);
     if (form == SHELL) {
         json_array_insert_new(words, 0, json_string("-c"));
         json_array_insert_new(words, 0, json_string("/bin/sh"));
     }
-    swarm_strings(form == NONE ? NULL : words, "", &h->test, &h->test_n, r->err);
+    swarm_json_strings(form == NONE ? NULL : words, "", &h->test, &h->test_n, r->err);
     if (h->image_check == IMAGE_CHECK_ON)
         h->on_unhealthy = UNHEALTHY_RESTART;
     h->image_check = given && form == NONE ? IMAGE_CHECK_OFF : IMAGE_CHECK_UNSET;
@@ -164,11 +165,11 @@ static void take_hosts(struct swarm_reading *r, json_t *value)
         char *rest, *address = strtok_r(o->extra_hosts[i], " \t", &rest);
         char *name = address ? strtok_r(NULL, " \t", &rest) : NULL;
         if (!name)
-            swarm_refuse(r->err, "each entry must be an IP address followed by host names");
+            swarm_json_refuse(r->err, "each entry must be an IP address followed by host names");
         for (; name; name = strtok_r(NULL, " \t", &rest))
             json_array_append_new(hosts, json_sprintf("%s %.64s", name, address));
     }
-    swarm_strings(hosts, "", &o->extra_hosts, &o->extra_hosts_n, r->err);
+    swarm_json_strings(hosts, "", &o->extra_hosts, &o->extra_hosts_n, r->err);
 }
 
 static json_t *capabilities(char *const *names, size_t n)
@@ -220,13 +221,13 @@ static json_t *show_ulimits(const struct swarm_scope *scope, const struct spec *
 static void take_ulimits(struct swarm_reading *r, json_t *value)
 {
     struct container_options *o = &r->spec->options;
-    const size_t n = json_array_size(swarm_list(value, "", r->err));
+    const size_t n = json_array_size(swarm_json_list(value, "", r->err));
     PART_RENEW(ulimit_spec, o->ulimits, n);
     for (size_t i = 0; i < n; i++) {
         json_t *u = json_array_get(value, i);
-        o->ulimits[o->ulimits_n++] =
-            (struct ulimit_spec){str_copy(swarm_text(u, "Name", r->err)),
-                                 swarm_number(u, "Soft", r->err), swarm_number(u, "Hard", r->err)};
+        o->ulimits[o->ulimits_n++] = (struct ulimit_spec){
+            str_copy(swarm_json_text(u, "Name", r->err)), swarm_json_number(u, "Soft", r->err),
+            swarm_json_number(u, "Hard", r->err)};
     }
 }
 
@@ -237,26 +238,26 @@ static json_t *show_seccomp(const struct swarm_scope *scope, const struct spec *
     if (*profile != '{')
         return *profile ? json_pack("{ss}", "Mode", profile) : NULL;
     return json_pack("{ss so}", "Mode", "custom", "Profile",
-                     swarm_of_bytes(profile, strlen(profile)));
+                     swarm_json_of_bytes(profile, strlen(profile)));
 }
 
 static void take_seccomp(struct swarm_reading *r, json_t *value)
 {
     static const char *const modes[] = {"default", "unconfined", "custom", NULL};
-    const char *mode = modes[swarm_choice(value, "Mode", modes, r->err)];
+    const char *mode = modes[swarm_json_choice(value, "Mode", modes, r->err)];
     struct buf profile = BUF_INIT;
     if (str_equal(mode, "unconfined"))
         buf_puts(&profile, mode);
     else if (str_equal(mode, "custom") &&
-             (!base64_decode(swarm_text(value, "Profile", r->err), &profile) || !profile.len))
-        swarm_refuse(r->err, "invalid seccomp Profile: expected a base64-encoded profile");
+             (!base64_decode(swarm_json_text(value, "Profile", r->err), &profile) || !profile.len))
+        swarm_json_refuse(r->err, "invalid seccomp Profile: expected a base64-encoded profile");
     free(r->spec->options.seccomp);
     r->spec->options.seccomp = buf_take(&profile);
 }
 
 static void take_log_driver(struct swarm_reading *r, json_t *value)
 {
-    const char *name = swarm_text(value, "", r->err);
+    const char *name = swarm_json_text(value, "", r->err);
     if (!*name || str_equal(name, "json-file") || str_equal(name, "none"))
         return;
     if (!str_equal(name, "local"))
@@ -272,7 +273,7 @@ static void take_log_options(struct swarm_reading *r, json_t *value)
     for (size_t i = 0; i < log->options_n; i++) {
         cleanup_of(pair) struct pair option = log->options[i];
         if (str_equal(option.key, "max-size") || str_equal(option.key, "max-file"))
-            log->options[kept++] = (struct pair){steal(&option.key), swarm_size(option.value)};
+            log->options[kept++] = (struct pair){steal(&option.key), swarm_json_size(option.value)};
         else
             swarm_warn(r, "log option %s is ignored; only max-size and max-file are supported",
                        option.key);
@@ -285,7 +286,7 @@ static void take_labels(struct swarm_reading *r, json_t *value)
 {
     json_auto_t *labels = json_copy(value);
     json_object_del(labels, SWARM_STACK_LABEL);
-    swarm_pairs(labels, "", &r->spec->labels, &r->spec->labels_n, r->err);
+    swarm_json_pairs(labels, "", &r->spec->labels, &r->spec->labels_n, r->err);
 }
 
 const struct swarm_part swarm_container_parts[] = {SWARM_CONTAINER_FIELDS(SWARM_PART){0}};

@@ -19,17 +19,17 @@ static json_t *show_mount(const struct swarm_scope *scope, const struct mount_sp
 {
     const bool volume = m->kind == MOUNT_VOLUME;
     json_t *json = json_pack("{ss so so}", "Type", volume ? "volume" : "bind", "Source",
-                             docker_text(m->source), "Target", docker_text(m->target));
+                             docker_json_text(m->source), "Target", docker_json_text(m->target));
     if (m->read_only)
-        swarm_put(json, "ReadOnly", json_true());
+        swarm_json_put(json, "ReadOnly", json_true());
     if (*str_or_empty(m->propagation))
-        swarm_put(json, "BindOptions.Propagation", docker_text(m->propagation));
+        swarm_json_put(json, "BindOptions.Propagation", docker_json_text(m->propagation));
     if (m->create_source && scope->version >= CREATE_SINCE)
-        swarm_put(json, "BindOptions.CreateMountpoint", json_true());
+        swarm_json_put(json, "BindOptions.CreateMountpoint", json_true());
     if (m->no_copy)
-        swarm_put(json, "VolumeOptions.NoCopy", json_true());
+        swarm_json_put(json, "VolumeOptions.NoCopy", json_true());
     if (*str_or_empty(m->subpath) && scope->version >= SUBPATH_SINCE)
-        swarm_put(json, "VolumeOptions.Subpath", docker_text(m->subpath));
+        swarm_json_put(json, "VolumeOptions.Subpath", docker_json_text(m->subpath));
     return json;
 }
 
@@ -49,10 +49,11 @@ static json_t *show_mounts(const struct swarm_scope *scope, const struct spec *s
             json_array_append_new(list, show_mount(scope, &spec->mounts[i]));
     for (size_t i = 0; i < spec->options.tmpfs_n; i++) {
         const struct tmpfs_spec *t = &spec->options.tmpfs[i];
-        json_array_append_new(
-            list, json_pack("{ss so sb s{sI sI}}", "Type", "tmpfs", "Target",
-                            docker_text(t->target), "ReadOnly", is_read_only(t), "TmpfsOptions",
-                            "SizeBytes", (json_int_t)t->size_bytes, "Mode", (json_int_t)t->mode));
+        json_array_append_new(list,
+                              json_pack("{ss so sb s{sI sI}}", "Type", "tmpfs", "Target",
+                                        docker_json_text(t->target), "ReadOnly", is_read_only(t),
+                                        "TmpfsOptions", "SizeBytes", (json_int_t)t->size_bytes,
+                                        "Mode", (json_int_t)t->mode));
     }
     return list;
 }
@@ -60,16 +61,16 @@ static json_t *show_mounts(const struct swarm_scope *scope, const struct spec *s
 void swarm_volume_options(json_t *json, const char *driver, const char *options, struct pair **list,
                           size_t *n, struct err *err)
 {
-    const char *name = swarm_text(json, driver, err);
+    const char *name = swarm_json_text(json, driver, err);
     if (*name && !str_equal(name, "local"))
-        swarm_refuse(
+        swarm_json_refuse(
             err, "volume driver '%.60s' not found: use local, which can also mount NFS and CIFS",
             name);
-    swarm_pairs(json, options, list, n, err);
+    swarm_json_pairs(json, options, list, n, err);
     for (size_t i = 0; i < *n; i++)
         if (str_equal((*list)[i].key, "size")) {
             cleanup_free char *given = (*list)[i].value;
-            (*list)[i].value = swarm_size(given);
+            (*list)[i].value = swarm_json_size(given);
         }
     if (err->code == 0)
         volume_options_check(*list, *n, err);
@@ -80,8 +81,8 @@ static void need_volume(struct swarm_reading *r, const char *name, json_t *optio
 {
     struct deploy_request *d = r->deploy;
     cleanup_of(volume) struct volume row = {0};
-    if (!*name && !swarm_is_empty(swarm_at(options, "DriverConfig.Options", r->err)))
-        swarm_refuse(r->err, "a volume with options requires a name");
+    if (!*name && !swarm_json_is_empty(swarm_json_at(options, "DriverConfig.Options", r->err)))
+        swarm_json_refuse(r->err, "a volume with options requires a name");
     if (!*name || store_find(r->scope->daemon->store, TABLE_VOLUME, name, &row) == 0)
         return;
     for (size_t i = 0; i < d->own_volumes_n; i++)
@@ -89,7 +90,7 @@ static void need_volume(struct swarm_reading *r, const char *name, json_t *optio
             return;
     struct deploy_volume *v = &LIST_ADD(d->own_volumes);
     *v = (struct deploy_volume){.name = str_copy(name)};
-    swarm_pairs(options, "Labels", &v->labels, &v->labels_n, r->err);
+    swarm_json_pairs(options, "Labels", &v->labels, &v->labels_n, r->err);
     swarm_volume_options(options, "DriverConfig.Name", "DriverConfig.Options", &v->options,
                          &v->options_n, r->err);
 }
@@ -99,16 +100,16 @@ static void take_mount(struct swarm_reading *r, json_t *json, enum mount_kind ki
     struct mount_spec *m = &r->spec->mounts[r->spec->mounts_n++];
     *m = (struct mount_spec){
         .kind = kind,
-        .source = path_resolve_dots(str_copy(swarm_text(json, "Source", r->err))),
-        .target = path_resolve_dots(str_copy(swarm_text(json, "Target", r->err))),
-        .read_only = swarm_flag(json, "ReadOnly", r->err),
-        .propagation = str_copy(swarm_text(json, "BindOptions.Propagation", r->err)),
-        .create_source = swarm_flag(json, "BindOptions.CreateMountpoint", r->err),
-        .no_copy = swarm_flag(json, "VolumeOptions.NoCopy", r->err),
-        .subpath = str_copy(swarm_text(json, "VolumeOptions.Subpath", r->err)),
+        .source = path_normalize(str_copy(swarm_json_text(json, "Source", r->err))),
+        .target = path_normalize(str_copy(swarm_json_text(json, "Target", r->err))),
+        .read_only = swarm_json_flag(json, "ReadOnly", r->err),
+        .propagation = str_copy(swarm_json_text(json, "BindOptions.Propagation", r->err)),
+        .create_source = swarm_json_flag(json, "BindOptions.CreateMountpoint", r->err),
+        .no_copy = swarm_json_flag(json, "VolumeOptions.NoCopy", r->err),
+        .subpath = str_copy(swarm_json_text(json, "VolumeOptions.Subpath", r->err)),
     };
     if (kind == MOUNT_VOLUME)
-        need_volume(r, m->source, swarm_at(json, "VolumeOptions", r->err));
+        need_volume(r, m->source, swarm_json_at(json, "VolumeOptions", r->err));
     for (size_t i = 0; i < r->stored->mounts_n; i++) {
         const struct mount_spec *old = &r->stored->mounts[i];
         if (old->kind != kind || old->step != 0 ||
@@ -132,33 +133,33 @@ static void take_mount(struct swarm_reading *r, json_t *json, enum mount_kind ki
 static void take_tmpfs(struct swarm_reading *r, json_t *json)
 {
     struct tmpfs_spec *t = &r->spec->options.tmpfs[r->spec->options.tmpfs_n++];
-    json_t *given = swarm_list(json, "TmpfsOptions.Options", r->err);
+    json_t *given = swarm_json_list(json, "TmpfsOptions.Options", r->err);
     json_auto_t *options = json_array();
-    t->target = str_copy(swarm_text(json, "Target", r->err));
-    t->size_bytes = swarm_number(json, "TmpfsOptions.SizeBytes", r->err);
-    t->mode = swarm_number(json, "TmpfsOptions.Mode", r->err);
+    t->target = str_copy(swarm_json_text(json, "Target", r->err));
+    t->size_bytes = swarm_json_number(json, "TmpfsOptions.SizeBytes", r->err);
+    t->mode = swarm_json_number(json, "TmpfsOptions.Mode", r->err);
     for (size_t i = 0; i < json_array_size(given); i++)
         json_array_append(options, json_array_get(json_array_get(given, i), 0));
     for (size_t i = 0; i < r->stored->options.tmpfs_n && !given; i++) {
         const struct tmpfs_spec *old = &r->stored->options.tmpfs[i];
         for (size_t k = 0; k < old->options_n && str_equal(old->target, t->target); k++)
             if (!str_equal(old->options[k], "ro"))
-                json_array_append_new(options, docker_text(old->options[k]));
+                json_array_append_new(options, docker_json_text(old->options[k]));
     }
-    if (swarm_flag(json, "ReadOnly", r->err))
+    if (swarm_json_flag(json, "ReadOnly", r->err))
         json_array_append_new(options, json_string("ro"));
-    swarm_strings(options, "", &t->options, &t->options_n, r->err);
+    swarm_json_strings(options, "", &t->options, &t->options_n, r->err);
 }
 
 static void take_mounts(struct swarm_reading *r, json_t *value)
 {
     static const char *const types[] = {"bind", "volume", "tmpfs", NULL};
-    const size_t n = json_array_size(swarm_list(value, "", r->err));
+    const size_t n = json_array_size(swarm_json_list(value, "", r->err));
     PART_RENEW(mount_spec, r->spec->mounts, n);
     PART_RENEW(tmpfs_spec, r->spec->options.tmpfs, n);
     for (size_t i = 0; i < n; i++) {
         json_t *json = json_array_get(value, i);
-        const char *type = types[swarm_choice(json, "Type", types, r->err)];
+        const char *type = types[swarm_json_choice(json, "Type", types, r->err)];
         if (str_equal(type, "tmpfs"))
             take_tmpfs(r, json);
         else
@@ -194,7 +195,7 @@ static json_t *show_refs(const struct swarm_scope *scope, enum content_kind kind
         cleanup_free char *base = str_printf("%.*s", (int)strcspn(ref->source, "@"), ref->source);
         json_array_append_new(
             list, json_pack("{s{so ss ss sI} ss ss}", "File", "Name",
-                            docker_text(usual ? name : ref->target), "UID",
+                            docker_json_text(usual ? name : ref->target), "UID",
                             *str_or_empty(ref->uid) ? ref->uid : "0", "GID",
                             *str_or_empty(ref->gid) ? ref->gid : "0", "Mode",
                             (json_int_t)(ref->mode ? ref->mode : 0444), kinds[kind].id,
@@ -211,22 +212,22 @@ static void take_refs(struct swarm_reading *r, enum content_kind kind, json_t *v
 {
     struct content_ref *old = *refs;
     const size_t old_n = *n;
-    *n = json_array_size(swarm_list(value, "", r->err));
+    *n = json_array_size(swarm_json_list(value, "", r->err));
     *refs = mem_alloc(*n, sizeof(**refs));
     for (size_t i = 0; i < *n; i++) {
         json_t *json = json_array_get(value, i);
-        const char *name = swarm_text(json, "File.Name", r->err);
-        const char *uid = swarm_text(json, "File.UID", r->err);
-        const char *gid = swarm_text(json, "File.GID", r->err);
-        const int64_t mode = swarm_number(json, "File.Mode", r->err);
+        const char *name = swarm_json_text(json, "File.Name", r->err);
+        const char *uid = swarm_json_text(json, "File.UID", r->err);
+        const char *gid = swarm_json_text(json, "File.GID", r->err);
+        const int64_t mode = swarm_json_number(json, "File.Mode", r->err);
         (*refs)[i] = (struct content_ref){
-            .source = str_copy(swarm_text(json, kinds[kind].name, r->err)),
+            .source = str_copy(swarm_json_text(json, kinds[kind].name, r->err)),
             .target = str_printf("%s%s", *name == '/' ? "" : kinds[kind].folder, name),
             .uid = str_equal(uid, "0") ? NULL : str_copy(uid),
             .gid = str_equal(gid, "0") ? NULL : str_copy(gid),
             .mode = mode == 0444 ? 0 : mode};
         if (!*name || !*(*refs)[i].source)
-            swarm_refuse(r->err, "each entry requires %s and File.Name", kinds[kind].name);
+            swarm_json_refuse(r->err, "each entry requires %s and File.Name", kinds[kind].name);
     }
     for (size_t i = 0; i < old_n; i++)
         if (content_ref_is_variable(&old[i]) || old[i].step != 0)

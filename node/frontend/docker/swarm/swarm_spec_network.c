@@ -27,7 +27,7 @@ static json_t *show_networks(const struct swarm_scope *scope, const struct spec 
         struct swarm_id id = swarm_id(scope->daemon, TABLE_NETWORK, network.id);
         json_t *json = json_pack("{ss}", "Target", known ? id.text : name);
         if (a->aliases_n > 0)
-            swarm_put(json, "Aliases", docker_strings(a->aliases, a->aliases_n));
+            swarm_json_put(json, "Aliases", docker_json_strings(a->aliases, a->aliases_n));
         json_array_append_new(list, json);
     }
     return list;
@@ -55,9 +55,9 @@ static void attach(struct swarm_reading *r, const char *name, json_t *aliases)
         a->network = str_copy(a->full ? name : name + strlen(prefix));
     }
     for (size_t i = 0; i < json_array_size(aliases); i++)
-        if (!str_equal(swarm_text(json_array_get(aliases, i), "", r->err), r->scope->service))
+        if (!str_equal(swarm_json_text(json_array_get(aliases, i), "", r->err), r->scope->service))
             json_array_append(names, json_array_get(aliases, i));
-    swarm_strings(names, "", &a->aliases, &a->aliases_n, r->err);
+    swarm_json_strings(names, "", &a->aliases, &a->aliases_n, r->err);
 }
 
 /* In Swarm a service without a network still has ports and a way out. Here that takes a network. */
@@ -67,7 +67,7 @@ static void attach_default(struct swarm_reading *r)
     cleanup_of(network) struct network network = {0};
     json_auto_t *needed = json_pack("[s]", "default");
     if (store_find(r->scope->daemon->store, TABLE_NETWORK, name, &network) < 0)
-        swarm_strings(needed, "", &r->deploy->networks, &r->deploy->networks_n, r->err);
+        swarm_json_strings(needed, "", &r->deploy->networks, &r->deploy->networks_n, r->err);
     attach(r, name, NULL);
 }
 
@@ -91,14 +91,14 @@ static int find_network(struct swarm_reading *r, const char *target, struct netw
 
 static void take_networks(struct swarm_reading *r, json_t *value)
 {
-    const size_t n = json_array_size(swarm_list(value, "", r->err));
+    const size_t n = json_array_size(swarm_json_list(value, "", r->err));
     PART_RENEW(attachment, r->spec->networks, n + 1);
     r->spec->options.network_host = false;
     for (size_t i = 0; i < n && r->err->code == 0; i++) {
         json_t *json = json_array_get(value, i);
-        const char *target = swarm_text(json, "Target", r->err);
+        const char *target = swarm_json_text(json, "Target", r->err);
         cleanup_of(network) struct network network = {0};
-        if (!swarm_is_empty(swarm_at(json, "DriverOpts", r->err)))
+        if (!swarm_json_is_empty(swarm_json_at(json, "DriverOpts", r->err)))
             swarm_warn(r, "a network's DriverOpts are ignored by Wherry");
         if (is_builtin(r, target, "host"))
             r->spec->options.network_host = true;
@@ -106,7 +106,7 @@ static void take_networks(struct swarm_reading *r, json_t *value)
             attach_default(r);
         else if (!is_builtin(r, target, "none") && r->err->code == 0 &&
                  find_network(r, target, &network) == 0)
-            attach(r, network.name, swarm_list(json, "Aliases", r->err));
+            attach(r, network.name, swarm_json_list(json, "Aliases", r->err));
     }
     if (n == 0 && !*str_or_empty(r->spec->network_of))
         attach_default(r);
@@ -123,7 +123,7 @@ json_t *swarm_ports(const struct spec *spec, bool picked)
             json_pack("{ss sI ss}", "Protocol", protocol_names[p->protocol], "TargetPort",
                       (json_int_t)p->target, "PublishMode", port_mode_names[p->mode]);
         if (picked || !p->pick_from)
-            swarm_put(json, "PublishedPort", json_integer(p->published));
+            swarm_json_put(json, "PublishedPort", json_integer(p->published));
         json_array_append_new(list, json);
     }
     return list;
@@ -155,16 +155,16 @@ static bool keep_ports(struct swarm_reading *r, const struct port_spec *port, bo
 
 static void take_ports(struct swarm_reading *r, json_t *value)
 {
-    const size_t n = json_array_size(swarm_list(value, "", r->err));
+    const size_t n = json_array_size(swarm_json_list(value, "", r->err));
     cleanup_free bool *kept = mem_alloc(r->stored->ports_n, sizeof(*kept));
     PART_RENEW(port_spec, r->spec->ports, n + r->stored->ports_n);
     for (size_t i = 0; i < n; i++) {
         json_t *json = json_array_get(value, i);
         struct port_spec port = {
-            .protocol = (enum protocol)swarm_choice(json, "Protocol", protocol_names, r->err),
-            .mode = (enum port_mode)swarm_choice(json, "PublishMode", port_mode_names, r->err),
-            .target = swarm_number(json, "TargetPort", r->err),
-            .published = swarm_number(json, "PublishedPort", r->err)};
+            .protocol = (enum protocol)swarm_json_choice(json, "Protocol", protocol_names, r->err),
+            .mode = (enum port_mode)swarm_json_choice(json, "PublishMode", port_mode_names, r->err),
+            .target = swarm_json_number(json, "TargetPort", r->err),
+            .published = swarm_json_number(json, "PublishedPort", r->err)};
         if (port.published == 0) {
             port.pick_from = PICK_FROM;
             port.pick_to = PICK_TO;

@@ -19,7 +19,7 @@ static json_t *show_name(const struct swarm_scope *scope, const struct spec *spe
  */
 static json_t *show_labels(const struct swarm_scope *scope, const struct spec *spec)
 {
-    json_t *labels = docker_pairs(spec->labels, spec->labels_n);
+    json_t *labels = docker_json_pairs(spec->labels, spec->labels_n);
     json_object_set_new(labels, SWARM_STACK_LABEL, json_string(scope->stack));
     return labels;
 }
@@ -27,7 +27,7 @@ static json_t *show_labels(const struct swarm_scope *scope, const struct spec *s
 static void check_labels(struct swarm_reading *r, json_t *value)
 {
     cleanup_of(spec) struct spec scratch = {0};
-    swarm_pairs(value, "", &scratch.labels, &scratch.labels_n, r->err);
+    swarm_json_pairs(value, "", &scratch.labels, &scratch.labels_n, r->err);
 }
 
 /* --- mode ------------------------------------------------------------------------------------- */
@@ -47,17 +47,17 @@ static json_t *show_mode(const struct swarm_scope *scope, const struct spec *spe
     json_t *mode = json_object();
     (void)scope;
     if (spec->mode == MODE_REPLICATED)
-        swarm_put(mode, "Replicas", json_integer(spec->replicas));
+        swarm_json_put(mode, "Replicas", json_integer(spec->replicas));
     if (spec->mode == MODE_REPLICATED_JOB) {
-        swarm_put(mode, "MaxConcurrent", json_integer(at_once(spec)));
-        swarm_put(mode, "TotalCompletions", json_integer(spec->replicas));
+        swarm_json_put(mode, "MaxConcurrent", json_integer(at_once(spec)));
+        swarm_json_put(mode, "TotalCompletions", json_integer(spec->replicas));
     }
     return json_pack("{so}", modes[spec->mode], mode);
 }
 
 static int64_t number_or(struct swarm_reading *r, json_t *json, const char *path, int64_t absent)
 {
-    return swarm_at(json, path, r->err) ? swarm_number(json, path, r->err) : absent;
+    return swarm_json_at(json, path, r->err) ? swarm_json_number(json, path, r->err) : absent;
 }
 
 static void take_mode(struct swarm_reading *r, json_t *value)
@@ -65,10 +65,10 @@ static void take_mode(struct swarm_reading *r, json_t *value)
     struct spec *spec = r->spec;
     spec->mode = MODE_REPLICATED;
     for (size_t i = 0; i < ARRAY_SIZE(modes); i++)
-        if (swarm_at(value, modes[i], r->err))
+        if (swarm_json_at(value, modes[i], r->err))
             spec->mode = (enum service_mode)i;
     if (r->stored->image && spec->mode != r->stored->mode)
-        swarm_refuse(r->err, "service mode change is not allowed: remove the service first");
+        swarm_json_refuse(r->err, "service mode change is not allowed: remove the service first");
     if (spec->mode == MODE_REPLICATED)
         spec->replicas = number_or(r, value, "Replicated.Replicas", 1);
     if (spec->mode == MODE_REPLICATED_JOB) {
@@ -111,9 +111,9 @@ static void take_constraint(struct swarm_reading *r, const char *given)
     cleanup_of(node) struct node node = {0};
     char *sign = text + strcspn(text, "=!");
     if (!*sign || sign[1] != '=') {
-        swarm_refuse(r->err,
-                     "invalid constraint '%.80s': expected == or !=, such as node.labels.zone==a",
-                     given);
+        swarm_json_refuse(
+            r->err, "invalid constraint '%.80s': expected == or !=, such as node.labels.zone==a",
+            given);
         return;
     }
     const bool negated = *sign == '!';
@@ -139,16 +139,16 @@ static void take_constraint(struct swarm_reading *r, const char *given)
 
 static void take_constraints(struct swarm_reading *r, json_t *value)
 {
-    const size_t n = json_array_size(swarm_list(value, "", r->err));
+    const size_t n = json_array_size(swarm_json_list(value, "", r->err));
     PART_RENEW(constraint, r->spec->constraints, n);
     for (size_t i = 0; i < n; i++)
-        take_constraint(r, swarm_text(json_array_get(value, i), "", r->err));
+        take_constraint(r, swarm_json_text(json_array_get(value, i), "", r->err));
 }
 
 /* Clients copy this list from the image, which the scheduler follows anyway. */
 static void check_platforms(struct swarm_reading *r, json_t *value)
 {
-    const size_t n = json_array_size(swarm_list(value, "", r->err));
+    const size_t n = json_array_size(swarm_json_list(value, "", r->err));
     struct node *nodes;
     size_t nodes_n;
     bool fits = true;
@@ -156,8 +156,8 @@ static void check_platforms(struct swarm_reading *r, json_t *value)
     for (size_t i = 0; i < nodes_n && n > 0 && fits; i++) {
         fits = nodes[i].witness;
         for (size_t k = 0; k < n; k++) {
-            const char *arch = swarm_text(json_array_get(value, k), "Architecture", r->err);
-            const char *os = swarm_text(json_array_get(value, k), "OS", r->err);
+            const char *arch = swarm_json_text(json_array_get(value, k), "Architecture", r->err);
+            const char *os = swarm_json_text(json_array_get(value, k), "OS", r->err);
             fits |= (!*arch || str_equal(arch_name(arch), nodes[i].arch)) &&
                     (!*os || str_equal(os, nodes[i].os));
         }
@@ -181,14 +181,15 @@ static json_t *show_spread(const struct swarm_scope *scope, const struct spec *s
 static void take_spread(struct swarm_reading *r, json_t *value)
 {
     json_auto_t *labels = json_array();
-    for (size_t i = 0; i < json_array_size(swarm_list(value, "", r->err)); i++) {
-        const char *key = swarm_text(json_array_get(value, i), "Spread.SpreadDescriptor", r->err);
+    for (size_t i = 0; i < json_array_size(swarm_json_list(value, "", r->err)); i++) {
+        const char *key =
+            swarm_json_text(json_array_get(value, i), "Spread.SpreadDescriptor", r->err);
         if (str_starts(key, "node.labels."))
             json_array_append_new(labels, json_string(key));
         else
             swarm_warn(r, "spread=%s is ignored: only spread=node.labels.KEY is supported", key);
     }
-    swarm_strings(labels, "", &r->spec->spread, &r->spec->spread_n, r->err);
+    swarm_json_strings(labels, "", &r->spec->spread, &r->spec->spread_n, r->err);
 }
 
 json_t *swarm_resources(const struct resource *resources, size_t n)
@@ -214,14 +215,15 @@ static int by_name(const void *a, const void *b)
 
 static void take_generic(struct swarm_reading *r, json_t *value)
 {
-    const size_t n = json_array_size(swarm_list(value, "", r->err));
+    const size_t n = json_array_size(swarm_json_list(value, "", r->err));
     PART_RENEW(resource, r->spec->resources, n);
     for (size_t i = 0; i < n; i++) {
-        json_t *one = swarm_at(json_array_get(value, i), "DiscreteResourceSpec", r->err);
+        json_t *one = swarm_json_at(json_array_get(value, i), "DiscreteResourceSpec", r->err);
         if (!one)
-            swarm_refuse(r->err, "only discrete resources can be reserved, such as gpu=2");
-        r->spec->resources[r->spec->resources_n++] = (struct resource){
-            str_copy(swarm_text(one, "Kind", r->err)), swarm_number(one, "Value", r->err)};
+            swarm_json_refuse(r->err, "only discrete resources can be reserved, such as gpu=2");
+        r->spec->resources[r->spec->resources_n++] =
+            (struct resource){str_copy(swarm_json_text(one, "Kind", r->err)),
+                              swarm_json_number(one, "Value", r->err)};
     }
     qsort(r->spec->resources, n, sizeof(struct resource), by_name);
     for (size_t i = 0; i < n; i++)

@@ -2,15 +2,15 @@
 /* Tasks, listed and inspected. A slot that fits on no node is shown as a pending task, with the
  * reason. */
 #include "node/cluster/leader/leader.h"
-#include "node/frontend/docker/common/filters.h"
-#include "node/frontend/docker/common/find_container.h"
+#include "node/frontend/docker/common/docker_container.h"
+#include "node/frontend/docker/common/docker_filter.h"
 #include "node/frontend/docker/common/routes.h"
 #include "node/frontend/docker/common/swarm_id.h"
-#include "node/frontend/docker/swarm/networks.h"
+#include "node/frontend/docker/swarm/docker_network.h"
 #include "node/frontend/docker/swarm/swarm_spec.h"
 #include "node/security/auth/visible_rows.h"
 #include "scheduler/scheduler.h"
-#include "store/task/task_outdated.h"
+#include "store/task/task_standing.h"
 #include "store/task/task_summary.h"
 
 struct listing {
@@ -56,17 +56,18 @@ static json_t *status_of(struct daemon *d, const struct task *t, bool away)
         !away && (task_is_healthy(t) || t->state == TASK_COMPLETE ||
                   (t->node_id && t->attempts == 0 && t->run == 0 && t->state != TASK_FAILED));
     char id[DOCKER_ID_TEXT];
-    json_t *json =
-        json_pack("{so ss so s{}}", "Timestamp",
-                  docker_time(t->state_ms ? t->state_ms : t->created_ms), "State", state, "Message",
-                  docker_text(*str_or_empty(message) ? message : state), "PortStatus");
+    json_t *json = json_pack(
+        "{so ss so s{}}", "Timestamp", docker_json_time(t->state_ms ? t->state_ms : t->created_ms),
+        "State", state, "Message", docker_json_text(*str_or_empty(message) ? message : state),
+        "PortStatus");
     cleanup_free char *summary = task_summary(t, message);
     if (!well && *summary)
-        swarm_put(json, "Err", docker_text(summary));
-    docker_id(d, "container", t->id, id);
+        swarm_json_put(json, "Err", docker_json_text(summary));
+    docker_container_id(d, "container", t->id, id);
     if (t->run > 0)
-        swarm_put(json, "ContainerStatus",
-                  json_pack("{ss sI}", "ContainerID", id, "ExitCode", (json_int_t)t->exit_code));
+        swarm_json_put(
+            json, "ContainerStatus",
+            json_pack("{ss sI}", "ContainerID", id, "ExitCode", (json_int_t)t->exit_code));
     return json;
 }
 
@@ -80,9 +81,9 @@ static json_t *network_of(struct listing *l, int64_t number)
         return json_object_get(l->networks, id.text);
     json_auto_t *plain = docker_network_json(d, &row);
     json_t *json = json_pack("{ss s{ss sO ss} s{sO} s{sO}}", "ID", id.text, "Spec", "Name",
-                             row.name, "Labels", docker_get(plain, "Labels"), "Scope", "swarm",
-                             "DriverState", "Name", docker_get(plain, "Driver"), "IPAMOptions",
-                             "Configs", docker_get(plain, "IPAM.Config"));
+                             row.name, "Labels", docker_json_get(plain, "Labels"), "Scope", "swarm",
+                             "DriverState", "Name", docker_json_get(plain, "Driver"), "IPAMOptions",
+                             "Configs", docker_json_get(plain, "IPAM.Config"));
     json_object_set_new(l->networks, id.text, json);
     return json;
 }
@@ -92,12 +93,12 @@ static json_t *attachments_of(struct listing *l, const struct task *t)
     json_t *list = json_array();
     for (size_t i = 0; i < t->addresses_n; i++) {
         json_t *network = network_of(l, t->addresses[i].network_id);
-        const json_t *range = json_array_get(docker_get(network, "IPAMOptions.Configs"), 0);
+        const json_t *range = json_array_get(docker_json_get(network, "IPAMOptions.Configs"), 0);
         if (network)
-            json_array_append_new(list,
-                                  json_pack("{sO s[o]}", "Network", network, "Addresses",
-                                            docker_address_json(t->addresses[i].address,
-                                                                docker_string(range, "Subnet"))));
+            json_array_append_new(
+                list, json_pack("{sO s[o]}", "Network", network, "Addresses",
+                                docker_address_json(t->addresses[i].address,
+                                                    docker_json_string(range, "Subnet"))));
     }
     return list;
 }
@@ -110,7 +111,7 @@ static json_t *template_of(struct listing *l, const struct task *t)
     const bool older =
         t->revision != l->service->revision && store_task_spec(scope.daemon->store, t, &spec) == 0;
     json_auto_t *whole = older ? swarm_spec_show(&scope, &spec) : json_incref(l->spec);
-    return json_incref(docker_get(whole, "TaskTemplate"));
+    return json_incref(docker_json_get(whole, "TaskTemplate"));
 }
 
 /* The filter @key has its name, its id or the beginning of that. */
@@ -137,7 +138,7 @@ static void add_task(struct listing *l, const struct task *t)
     const struct swarm_id id = swarm_id(d, TABLE_TASK, t->id),
                           node_id = swarm_id(d, TABLE_NODE, t->node_id);
     cleanup_free char *name =
-        str_printf("%s.%" PRId64 ".%s", docker_string(l->spec, "Name"), t->slot, id.text);
+        str_printf("%s.%" PRId64 ".%s", docker_json_string(l->spec, "Name"), t->slot, id.text);
     cleanup_of(node) struct node node = {0};
     cleanup_of(job_run) struct job_run run = {0};
     const bool away = t->node_id && (store_get(d->store, TABLE_NODE, t->node_id, &node) < 0 ||
@@ -155,13 +156,13 @@ static void add_task(struct listing *l, const struct task *t)
                                      "Status", status_of(d, t, away), "DesiredState", desired_of(t),
                                      "NetworksAttachments", attachments_of(l, t)));
     if (t->node_id)
-        swarm_put(json, "NodeID", json_string(node_id.text));
+        swarm_json_put(json, "NodeID", json_string(node_id.text));
     /* Swarm counts the slots of a job from 0, and its client indexes an array with them. */
     if (!mode_is_global(l->service->spec.mode))
-        swarm_put(json, "Slot",
-                  json_integer(t->slot - (t->slot > 0 && mode_is_job(l->service->spec.mode))));
+        swarm_json_put(json, "Slot",
+                       json_integer(t->slot - (t->slot > 0 && mode_is_job(l->service->spec.mode))));
     if (t->job_id && store_get(d->store, TABLE_JOB_RUN, t->job_id, &run) == 0)
-        swarm_put(json, "JobIteration.Index", json_integer(run.number));
+        swarm_json_put(json, "JobIteration.Index", json_integer(run.number));
     json_array_append_new(l->tasks, json);
 }
 
@@ -198,7 +199,7 @@ static void add_service(struct listing *l, const struct service *s)
         return;
     json_auto_t *spec = swarm_spec_show(
         &(struct swarm_scope){q->daemon, s->stack, s->name, q->version, &q->caller}, &s->spec);
-    if (!docker_filter_labels(q->filters, docker_get(spec, "Labels")))
+    if (!docker_filter_labels(q->filters, docker_json_get(spec, "Labels")))
         return;
     struct task *tasks;
     struct job_run *runs = NULL;
@@ -246,20 +247,20 @@ static void list(struct docker_request *q)
                             "id name service node label runtime _up-to-date "
                             "desired-state=new|pending|assigned|accepted|preparing|ready|starting|"
                             "running|complete|shutdown|failed|rejected|remove|orphaned"))
-        docker_answer(q, 200, collect(q));
+        docker_request_answer(q, 200, collect(q));
 }
 
 static void inspect(struct docker_request *q)
 {
     json_object_clear(q->filters);
-    json_object_set_new(q->filters, "id", json_pack("[o]", docker_text(q->name)));
+    json_object_set_new(q->filters, "id", json_pack("[o]", docker_json_text(q->name)));
     json_auto_t *found = strlen(q->name) >= SWARM_PREFIX_MIN ? collect(q) : NULL;
     if (json_array_size(found) == 1)
-        docker_answer(q, 200, json_incref(json_array_get(found, 0)));
+        docker_request_answer(q, 200, json_incref(json_array_get(found, 0)));
     else if (json_array_size(found) > 1)
-        docker_refuse(q, 400, "task %s is ambiguous", q->name);
+        docker_request_refuse(q, 400, "task %s is ambiguous", q->name);
     else
-        docker_refuse(q, 404, "task %.130s not found", q->name);
+        docker_request_refuse(q, 404, "task %.130s not found", q->name);
 }
 
 const struct docker_route docker_tasks_routes[] = {

@@ -325,7 +325,7 @@ function Scale({ from, ...props }) {
 
 export const isJob = (service) => service.mode.endsWith("job");
 
-/** A node with a full disk takes no changes, so it has to be told directly to end tasks. As cli/service/stop_on_full_disk.c. */
+/** A node with a full disk takes no changes, so it has to be told directly to end tasks. As cli/service/full_disk.c. */
 async function haltOnFullDisks(services, removing = false) {
   for (const { name: node } of cluster.nodes.filter((n) => n.disk_full && n.status === "up")) {
     const request = { node, services: services.map((s) => s.name) };

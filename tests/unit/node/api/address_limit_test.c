@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A container with more networks than a node can connect is refused. */
-#include "node/api/deploy/network_count_limit.h"
+#include "node/api/deploy/address_limit.h"
 
 #include "tests/unit/node/placement.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/base.h"
 #include "cluster/api/api_network_check.h"
-#include "node/api/network/network_check_advice.h"
+#include "node/api/network/link_advice.h"
 
 #include <string.h>
 
@@ -22,7 +22,7 @@ static void expect(struct network_check check, const char *path, const char *res
     check.to = str_copy("n2");
     check.relay = str_copy("n3");
     check.path = str_copy(path);
-    link_advise(&check, 7500);
+    link_advice_write(&check, 7500);
     assert_string_equal(check.result, result);
     assert_int_equal(check.advice_n, advice != NULL);
     for (size_t i = 0; i < check.advice_n && advice; i++)

@@ -4,10 +4,10 @@
 
 #include "base/base.h"
 #include "cli/git/submodule_url.h"
-#include "node/automation/git/git_ls_remote.h"
+#include "node/automation/git/git_listing.h"
 #include "store/apply/refound/refound.h"
 #include "store/git/git_queue.h"
-#include "store/git/git_state.h"
+#include "store/git/git_stack.h"
 
 #define A    "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 #define B    "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
@@ -25,10 +25,10 @@ static void urls_are_checked(void **state)
     enum git_transport transport;
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(good); i++)
-        if (git_url_parse(good[i], &transport, NULL, NULL) < 0)
+        if (git_source_parse_url(good[i], &transport, NULL, NULL) < 0)
             fail_msg("%s was refused", good[i]);
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
-        if (git_url_parse(bad[i], &transport, NULL, NULL) == 0)
+        if (git_source_parse_url(bad[i], &transport, NULL, NULL) == 0)
             fail_msg("%s was accepted", bad[i]);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which cluster of a repository is restored, and from which snapshots. */
-#include "node/backup/restore/choose_cluster_snapshots.h"
+#include "node/backup/restore/cluster_snapshots.h"
 
 #include "base/base.h"
 
@@ -75,7 +75,7 @@ static void assert_backups(const struct cluster_snapshots *choice, const char *e
         buf_printf(&found, "%s=%s ", backup->path, backup->snapshot.snapshot);
         free(backup->path);
         free(backup->version);
-        record_release(&offsite_restore_type, &backup->snapshot);
+        record_release(&data_operation_type, &backup->snapshot);
     }
     free(offsite.backups);
     assert_string_equal(found.data, expected);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which backups a check of a target reports as affected. */
-#include "node/backup/offsite/repository_damage.h"
+#include "node/backup/offsite/damage.h"
 
 #include "base/base.h"
 

@@ -3,7 +3,7 @@
 #include "tests/unit/store/offsite_world.h"
 
 #include "node/backup/offsite/due_jobs.h"
-#include "store/storage/storage_had_data.h"
+#include "store/storage/storage_mark.h"
 
 enum {
     HOUR_MS = 3600000,
@@ -164,13 +164,13 @@ static void the_state_is_saved_soon_after_a_deploy(void **state)
 static void nothing_that_waits_for_its_restore_is_backed_up(void **state)
 {
     struct world *w = *state;
-    struct offsite_restore row = {.kind = OFFSITE_VOLUME,
-                                  .destination = "app_a",
-                                  .source = "app_a",
-                                  .target = "main",
-                                  .snapshot = "abcd",
-                                  .fresh = true,
-                                  .phase = RESTORE_HELD};
+    struct data_operation row = {.kind = OFFSITE_VOLUME,
+                                 .destination = "app_a",
+                                 .source = "app_a",
+                                 .target = "main",
+                                 .snapshot = "abcd",
+                                 .fresh = true,
+                                 .phase = RESTORE_HELD};
     must(w, CHANGE_OFFSITE_RESTORE,
          &(struct change_offsite_restore){.restores = &row, .restores_n = 1});
     assert_string_equal(due(w, 1), "never");
@@ -180,12 +180,12 @@ static void nothing_that_waits_for_its_restore_is_backed_up(void **state)
 static void the_state_is_not_backed_up_while_an_image_is_being_restored(void **state)
 {
     struct world *w = *state;
-    struct offsite_restore row = {.kind = OFFSITE_IMAGE,
-                                  .destination = "sha256:ab",
-                                  .source = "sha256:ab",
-                                  .target = "main",
-                                  .snapshot = "abcd",
-                                  .phase = RESTORE_FETCHING};
+    struct data_operation row = {.kind = OFFSITE_IMAGE,
+                                 .destination = "sha256:ab",
+                                 .source = "sha256:ab",
+                                 .target = "main",
+                                 .snapshot = "abcd",
+                                 .phase = RESTORE_FETCHING};
     assert_string_equal(due(w, 1), "state/");
     must(w, CHANGE_OFFSITE_RESTORE,
          &(struct change_offsite_restore){.restores = &row, .restores_n = 1});

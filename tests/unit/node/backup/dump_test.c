@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A dump's script in real shells. */
-#include "node/backup/offsite/database_dump.h"
+#include "node/backup/offsite/dump.h"
 
 #include "base/base.h"
 

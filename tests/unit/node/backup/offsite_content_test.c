@@ -2,11 +2,11 @@
 /* Images, file sets and changed files are saved, lost, and brought back. */
 #include "base/base.h"
 #include "cli/common/files_scan.h"
+#include "node/backup/state/offsite_file.h"
 #include "node/backup/state/offsite_image.h"
-#include "node/backup/state/offsite_project_file.h"
+#include "runtime/image/image_fileset.h"
 #include "runtime/image/image_upload.h"
-#include "runtime/image/store_project_files.h"
-#include "runtime/volume/project_files_copy.h"
+#include "runtime/volume/files_copy.h"
 #include "tests/unit/runtime/runtime_lab.h"
 
 #include <sys/mman.h>

@@ -32,7 +32,7 @@ static void an_image_stays_while_a_service_or_a_state_of_any_cluster_needs_it(vo
     const struct prune_view view = view_of(all, ARRAY_SIZE(all));
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(all); i++)
-        assert_int_equal(prune_is_unused_image(&view, &all[i]), i == 2);
+        assert_int_equal(prune_choice_is_unused_image(&view, &all[i]), i == 2);
 }
 
 static void a_state_keeps_the_version_of_an_image_from_its_own_time(void **state)
@@ -43,8 +43,8 @@ static void a_state_keeps_the_version_of_an_image_from_its_own_time(void **state
                                           {"4", "/images/aa", "own", 3, 0, NULL, 0}};
     const struct prune_view view = view_of(all, ARRAY_SIZE(all));
     (void)state;
-    assert_true(prune_is_unused_image(&view, &all[0]));
-    assert_false(prune_is_unused_image(&view, &all[1]));
+    assert_true(prune_choice_is_unused_image(&view, &all[0]));
+    assert_false(prune_choice_is_unused_image(&view, &all[1]));
 }
 
 static void a_row_goes_with_its_item_or_its_snapshot(void **state)
@@ -53,12 +53,12 @@ static void a_row_goes_with_its_item_or_its_snapshot(void **state)
     struct prune_view view = view_of(all, 1);
     struct offsite_job job = {.kind = OFFSITE_VOLUME, .item = "db", .good.snapshot = "1"};
     (void)state;
-    assert_false(prune_is_obsolete(&view, &job));
-    assert_true(
-        prune_is_obsolete(&view, &(struct offsite_job){.kind = OFFSITE_VOLUME, .item = "x"}));
-    assert_false(prune_is_obsolete(&view, &(struct offsite_job){.kind = OFFSITE_DRILL}));
+    assert_false(prune_choice_is_obsolete(&view, &job));
+    assert_true(prune_choice_is_obsolete(
+        &view, &(struct offsite_job){.kind = OFFSITE_VOLUME, .item = "x"}));
+    assert_false(prune_choice_is_obsolete(&view, &(struct offsite_job){.kind = OFFSITE_DRILL}));
     job.good.snapshot = "2";
-    assert_true(prune_is_obsolete(&view, &job));
+    assert_true(prune_choice_is_obsolete(&view, &job));
 }
 
 int main(void)

@@ -31,7 +31,7 @@ static const char *choose(int64_t at_ms, const char *id, struct err *err)
                                           .rejected_n = 1};
     const struct snapshot_selection choice = {&target, "own", "/volumes/v", id, at_ms};
     const struct restic_snapshot *found =
-        offsite_choose(&choice, snapshots, ARRAY_SIZE(snapshots), err);
+        snapshot_selection_choose(&choice, snapshots, ARRAY_SIZE(snapshots), err);
     return found ? found->id : "none";
 }
 
@@ -79,7 +79,7 @@ static void test_only_a_restore_with_old_data_is_given_up(void **state)
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        cleanup_of(offsite_restore) struct offsite_restore row = {
+        cleanup_of(data_operation) struct data_operation row = {
             .phase = cases[i].phase, .failures = cases[i].failures, .fresh = cases[i].fresh};
         restore_run_apply_failure(&row, &(struct err){.code = cases[i].code, .msg = "no"});
         assert_int_equal(row.phase, cases[i].next);

@@ -2,7 +2,7 @@
 /* What a stack keeps when it is restored under its own name, and under another. */
 #include "tests/unit/store/offsite_world.h"
 
-#include "node/backup/restore/stack_from_backup.h"
+#include "node/backup/restore/stack_copy.h"
 
 #define cleanup_copy __attribute__((cleanup(stack_copy_wipe)))
 

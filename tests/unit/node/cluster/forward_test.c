@@ -2,7 +2,7 @@
 /* Calls to other members: each ends exactly once, whatever the other side does. The bus is replaced
  * at link time. */
 #include "cluster/bus/bus.h"
-#include "cluster/bus/link_latency.h"
+#include "cluster/bus/bus_link.h"
 #include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/forward.h"
 #include "node/cluster/peers/unresponsive.h"

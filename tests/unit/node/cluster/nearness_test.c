@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "node/cluster/member/leader_latency.h"
+#include "node/cluster/member/nearness.h"
 
 static int64_t now_ms = 1;
 

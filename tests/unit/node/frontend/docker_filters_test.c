@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The filters of Docker's lists. */
-#include "node/frontend/docker/common/filters.h"
+#include "node/frontend/docker/common/docker_filter.h"
 
 #include "base/base.h"
 
@@ -16,15 +16,15 @@ static void test_both_forms_read_the_same(void **state)
     struct err err;
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(broken); i++)
-        assert_int_equal(docker_filters_parse(broken[i], &lists, &err), ERR_INVALID);
-    assert_int_equal(docker_filters_parse("{\"label\":[\"a=b=c\",\"d\"]}", &lists, &err), 0);
-    assert_int_equal(docker_filters_parse("{\"label\":{\"a=b=c\":true,\"d\":true}}", &sets, &err),
+        assert_int_equal(docker_filter_parse(broken[i], &lists, &err), ERR_INVALID);
+    assert_int_equal(docker_filter_parse("{\"label\":[\"a=b=c\",\"d\"]}", &lists, &err), 0);
+    assert_int_equal(docker_filter_parse("{\"label\":{\"a=b=c\":true,\"d\":true}}", &sets, &err),
                      0);
     assert_true(json_equal(lists, sets));
     assert_true(docker_filter_labels(lists, labels));
     json_object_del(labels, "d");
     assert_false(docker_filter_labels(lists, labels));
-    assert_int_equal(docker_filters_check(lists, "id labels", &err), ERR_INVALID);
+    assert_int_equal(docker_filter_check(lists, "id labels", &err), ERR_INVALID);
 }
 
 static void test_patterns_agree_with_regexec(void **state)
@@ -67,7 +67,7 @@ static void test_a_value_that_is_not_understood_is_refused(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
         for (size_t k = 1; k <= 2; k++) {
             json_auto_t *filters = json_pack("{so}", cases[i][0], json_loads(cases[i][k], 0, NULL));
-            if (docker_filters_check(filters, known, &err) != (k == 1 ? 0 : ERR_INVALID))
+            if (docker_filter_check(filters, known, &err) != (k == 1 ? 0 : ERR_INVALID))
                 fail_msg("%s=%s", cases[i][0], cases[i][k]);
         }
 }

@@ -9,10 +9,10 @@
 #include "base/reason.h"
 #include "cluster/api/api.h"
 #include "node/monitor/status/diagnose_encryption.h"
-#include "node/monitor/status/diagnose_kernel_lacks_drbd.h"
+#include "node/monitor/status/diagnose_kernel.h"
 #include "scheduler/lookup.h"
 #include "store/storage/cluster_data.h"
-#include "store/storage/locate_task_data.h"
+#include "store/storage/datasets.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

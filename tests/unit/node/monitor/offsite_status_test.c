@@ -4,13 +4,13 @@
 
 #include "node/frontend/web/metrics_offsite.h"
 #include "node/monitor/status/diagnose.h"
+#include "node/monitor/status/diagnose_lost.h"
 #include "node/monitor/status/diagnose_offsite.h"
-#include "node/monitor/status/diagnose_restore_advice.h"
 #include "node/monitor/status/offsite_report.h"
-#include "node/plan/backup_coverage.h"
+#include "node/plan/backup_plan.h"
 #include "node/security/auth/rights.h"
-#include "store/offsite/database_backup_advice.h"
-#include "store/offsite/dump_load_command.h"
+#include "store/offsite/dump_loader.h"
+#include "store/offsite/offsite_advice.h"
 
 #define HOUR_MS (3600 * 1000LL)
 #define DAY_MS  (24 * HOUR_MS)
@@ -351,7 +351,7 @@ static void the_summary_has_the_oldest_good_backup_and_counts_the_missing(void *
                                   "name=\"app_b\""));
 }
 
-static void change_restore(enum offsite_restore_operation operation, struct offsite_restore *row)
+static void change_restore(enum offsite_restore_operation operation, struct data_operation *row)
 {
     int64_t node_id = operation == RESTORE_OP_CREATE ? 0 : 2;
     change(CHANGE_OFFSITE_RESTORE, &(struct change_offsite_restore){operation, node_id, row, 1});
@@ -360,7 +360,7 @@ static void change_restore(enum offsite_restore_operation operation, struct offs
 static void report_restore(enum offsite_restore_operation operation,
                            enum offsite_restore_phase phase, const char *error)
 {
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(data_operation) struct data_operation row = {0};
     assert_int_equal(store_find(lab.store, TABLE_OFFSITE_RESTORE, "volume/app_a", &row), 0);
     row.phase = phase;
     free(row.error);
@@ -370,12 +370,12 @@ static void report_restore(enum offsite_restore_operation operation,
 
 static void a_restore_is_reported_while_it_fails_or_is_stuck_but_not_once_canceled(void **state)
 {
-    struct offsite_restore row = {.kind = OFFSITE_VOLUME,
-                                  .destination = "app_a",
-                                  .source = "app_a",
-                                  .target = "vault",
-                                  .snapshot = "5a",
-                                  .phase = RESTORE_FETCHING};
+    struct data_operation row = {.kind = OFFSITE_VOLUME,
+                                 .destination = "app_a",
+                                 .source = "app_a",
+                                 .target = "vault",
+                                 .snapshot = "5a",
+                                 .phase = RESTORE_FETCHING};
     (void)state;
     save_all();
     change_restore(RESTORE_OP_CREATE, &row);
@@ -525,7 +525,7 @@ static void every_advised_dump_can_be_loaded_and_shows_no_password(void **state)
         cleanup_free char *line = offsite_advice_line(cases[i].database, &spec);
         cleanup_free char *command = command_of(line);
         struct backup_spec backup = {.dump = (char *[]){"/bin/sh", "-c", command}, .dump_n = 3};
-        if (strstr(line, "hunter2") || !offsite_dump_loader(&backup, NULL))
+        if (strstr(line, "hunter2") || !dump_loader_of(&backup, NULL))
             fail_msg("%s", line);
     }
 }

@@ -3,7 +3,7 @@
 #include "tests/unit/store/world.h"
 
 #include "base/fs/file.h"
-#include "node/common/read_os_image_status.h"
+#include "node/common/os_image.h"
 #include "node/monitor/status/diagnose.h"
 #include "node/monitor/status/diagnose_os_image.h"
 

@@ -5,7 +5,7 @@
 #include "base/fs/file.h"
 #include "node/monitor/status/diagnose.h"
 #include "node/monitor/status/diagnose_swap.h"
-#include "node/plan/describe_idle_sleep.h"
+#include "node/plan/sleep_plan.h"
 #include "node/plan/stackplan.h"
 #include "runtime/common/internal.h"
 #include "runtime/swap/swap_areas.h"

@@ -5,12 +5,12 @@
 #include "base/base.h"
 #include "base/fs/file.h"
 #include "base/text/base64.h"
-#include "node/network/acme/challenge_dns_server.h"
+#include "node/network/acme/acme_settings.h"
+#include "node/network/acme/acme_zone.h"
 #include "node/network/acme/dns_credentials.h"
-#include "node/network/acme/lego_versions.h"
-#include "node/network/acme/parse_and_issue_x509.h"
-#include "node/network/acme/renewal_times.h"
-#include "node/network/acme/settings.h"
+#include "node/network/acme/lego_dialect.h"
+#include "node/network/acme/renewal.h"
+#include "node/network/acme/site_cert.h"
 #include "node/network/acme/wanted_certs.h"
 #include "store/level.h"
 
@@ -239,11 +239,11 @@ static void settings_are_checked(void **state)
     struct err err;
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
-        assert_int_equal(acme_setting_put(&keys, bad[i][0], bad[i][1], &err), ERR_INVALID);
-    assert_int_equal(acme_setting_put(&keys, "eab", "id:+/+/AAAAAAAAAAAAAAAAAQ==", &err), 0);
+        assert_int_equal(acme_settings_put(&keys, bad[i][0], bad[i][1], &err), ERR_INVALID);
+    assert_int_equal(acme_settings_put(&keys, "eab", "id:+/+/AAAAAAAAAAAAAAAAAQ==", &err), 0);
     cleanup_free char *key = base64url_encode(keys.secrets.eab_key.data, keys.secrets.eab_key.len);
     assert_string_equal(key, "-_-_AAAAAAAAAAAAAAAAAQ");
-    assert_int_equal(acme_setting_put(&keys, "acme", "https://ca.lan/", &err), 0);
+    assert_int_equal(acme_settings_put(&keys, "acme", "https://ca.lan/", &err), 0);
     assert_null(keys.issuer.acme.eab_id);
 }
 
@@ -268,8 +268,8 @@ static void a_dns_provider_is_checked_with_its_credentials(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         cleanup_site_keys struct site_keys keys = {0};
         struct err err = {0};
-        assert_int_equal(acme_setting_put(&keys, "dns-provider", cases[i][0], &err), 0);
-        assert_int_equal(acme_setting_put(&keys, "dns-credentials", cases[i][1], &err), 0);
+        assert_int_equal(acme_settings_put(&keys, "dns-provider", cases[i][0], &err), 0);
+        assert_int_equal(acme_settings_put(&keys, "dns-credentials", cases[i][1], &err), 0);
         assert_int_equal(acme_settings_check(&keys, &err), *cases[i][2] ? ERR_INVALID : 0);
         assert_non_null(strstr(err.msg, cases[i][2]));
         assert_null(strstr(err.msg, "c2VjcmV0"));
@@ -296,8 +296,8 @@ static void each_version_of_lego_gets_its_own_flags(void **state)
     cleanup_site_keys struct site_keys keys = {0};
     struct err err;
     (void)state;
-    assert_int_equal(acme_setting_put(&keys, "acme", "https://ca.lan/", &err), 0);
-    assert_int_equal(acme_setting_put(&keys, "dns-provider", "desec", &err), 0);
+    assert_int_equal(acme_settings_put(&keys, "acme", "https://ca.lan/", &err), 0);
+    assert_int_equal(acme_settings_put(&keys, "dns-provider", "desec", &err), 0);
     keys.issuer.acme.profile = str_copy("short");
     keys.issuer.acme.no_check = true;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -316,16 +316,16 @@ static void credentials_stay_with_their_provider(void **state)
     char said[] = "key c2VjcmV0 refused";
     struct err err;
     (void)state;
-    assert_int_equal(acme_setting_put(&keys, "wildcard", "*.a.org", &err), 0);
+    assert_int_equal(acme_settings_put(&keys, "wildcard", "*.a.org", &err), 0);
     assert_int_equal(acme_settings_check(&keys, &err), ERR_INVALID);
-    assert_int_equal(acme_setting_put(&keys, "dns-provider", "rfc2136", &err), 0);
-    assert_int_equal(acme_setting_put(&keys, "dns-credentials", TSIG, &err), 0);
-    assert_int_equal(acme_setting_put(&keys, "dns-provider", "rfc2136", &err), 0);
+    assert_int_equal(acme_settings_put(&keys, "dns-provider", "rfc2136", &err), 0);
+    assert_int_equal(acme_settings_put(&keys, "dns-credentials", TSIG, &err), 0);
+    assert_int_equal(acme_settings_put(&keys, "dns-provider", "rfc2136", &err), 0);
     assert_int_equal(acme_settings_check(&keys, &err), 0);
     assert_int_equal(record_level(&issuer_type, &keys.issuer), 10);
     dns_credentials_hide(&keys.secrets, said);
     assert_string_equal(said, "key ******** refused");
-    assert_int_equal(acme_setting_put(&keys, "dns-provider", "desec", &err), 0);
+    assert_int_equal(acme_settings_put(&keys, "dns-provider", "desec", &err), 0);
     assert_int_equal(keys.secrets.dns_credentials_n, 0);
 }
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "node/network/mesh/peer_encryption_state.h"
+#include "node/network/mesh/peer_pair.h"
 
 enum {
     QUEUE_MAX = 4096,
@@ -49,12 +49,12 @@ static void step(int i)
 {
     struct side *s = &sides[i], *other = &sides[!i];
     const struct pair_report *report = s->reported ? &s->report : NULL;
-    pair_step(&s->pair, &s->facts, report);
+    peer_pair_step(&s->pair, &s->facts, report);
     other->queue[other->tail++ % QUEUE_MAX] =
         (struct pair_report){.setting_ms = s->facts.setting_ms,
                              .stage = s->pair.stage,
-                             .wants = pair_wants(&s->pair, &s->facts),
-                             .ready = pair_uses_tunnel(&s->pair, &s->facts, report)};
+                             .wants = peer_pair_wants(&s->pair, &s->facts),
+                             .ready = peer_pair_uses_tunnel(&s->pair, &s->facts, report)};
 }
 
 static void deliver(int i)
@@ -135,19 +135,19 @@ static void a_knock_counts_only_while_the_peer_is_ready_under_this_setting(void 
     (void)state;
     set(ENCRYPTION_ON);
     BOTH(answered, false);
-    assert_false(pair_awaits_answer(&s->pair, &s->facts, NULL));
+    assert_false(peer_pair_awaits_answer(&s->pair, &s->facts, NULL));
     settle(PAIR_PLAIN);
-    assert_true(pair_awaits_answer(&s->pair, &s->facts, &s->report));
+    assert_true(peer_pair_awaits_answer(&s->pair, &s->facts, &s->report));
     s->facts.answered = true;
 
     s->report.ready = false; /* its connection has ended */
-    assert_false(pair_awaits_answer(&s->pair, &s->facts, &s->report));
+    assert_false(peer_pair_awaits_answer(&s->pair, &s->facts, &s->report));
     step(0);
     assert_int_equal(s->pair.stage, PAIR_PLAIN);
 
     s->report.ready = true;
     set(ENCRYPTION_ON);
-    assert_false(pair_awaits_answer(&s->pair, &s->facts, &s->report));
+    assert_false(peer_pair_awaits_answer(&s->pair, &s->facts, &s->report));
     step(0);
     assert_int_equal(s->pair.stage, PAIR_PLAIN);
 }

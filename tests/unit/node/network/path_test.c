@@ -10,8 +10,8 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "base/net/hostport.h"
-#include "node/network/mesh/hole_punch.h"
-#include "node/network/mesh/peer_path.h"
+#include "node/network/mesh/path.h"
+#include "node/network/mesh/punch.h"
 #include "runtime/net/netname.h"
 
 /* This node is at home. Its twin has the same address in another home. */

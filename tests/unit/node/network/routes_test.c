@@ -3,7 +3,7 @@
 #include "node/network/ingress/routes.h"
 
 #include "base/base.h"
-#include "node/network/ingress/haproxy_retry_relay.h"
+#include "node/network/ingress/haproxy_relay.h"
 
 #include <setjmp.h>
 

@@ -3,7 +3,7 @@
  * given. */
 #include "tests/unit/node/replicated.h"
 
-#include "node/plan/volume_copies_check.h"
+#include "node/plan/copies_check.h"
 
 /* What the nodes answer, the deploy's volumes, and what became of the last deploy. */
 struct scene {

@@ -23,7 +23,7 @@ static void data_in_the_volume_of_an_image_is_kept_until_it_is_renewed(void **st
         struct deploy_request request = {
             .name = "app", .services = services, .services_n = 2, .renew_volumes = renews};
         cleanup_of(deploy_reply) struct deploy_reply reply = {0};
-        kept_behaviour_apply(w->store, &request, &reply);
+        legacy_defaults_apply(w->store, &request, &reply);
         assert_int_equal(services[0].spec.lifecycle.fresh_volumes, renews);
         assert_int_equal(services[0].spec.lifecycle.unique_names, renews);
         assert_true(record_equal(&spec_type, &services[1].spec, &spec));
@@ -43,7 +43,7 @@ static void a_service_whose_only_data_is_in_the_volume_of_its_image_keeps_its_na
     struct deploy_spec db = {"db", {.lifecycle.unique_names = true}, false, false};
     struct deploy_request request = {.name = "app", .services = &db, .services_n = 1};
     cleanup_of(deploy_reply) struct deploy_reply reply = {0};
-    kept_behaviour_apply(w->store, &request, &reply);
+    legacy_defaults_apply(w->store, &request, &reply);
     assert_false(db.spec.lifecycle.unique_names);
 }
 
@@ -98,7 +98,7 @@ static void an_older_cluster_leaves_out_names_with_ports(void **state)
     cleanup_of(deploy_reply) struct deploy_reply reply = {0};
     record_copy(&spec_type, &(struct spec){.names = names, .names_n = 2}, &web.spec);
     init_three(w);
-    kept_behaviour_apply(w->store, &request, &reply);
+    legacy_defaults_apply(w->store, &request, &reply);
     assert_int_equal(web.spec.names_n, 1);
     assert_string_equal(web.spec.names[0].name, "b");
     assert_int_equal(reply.warnings_n, 1);

@@ -5,9 +5,9 @@
 #include "node/plan/stackplan.h"
 #include "scheduler/explain/why.h"
 #include "store/apply/refound/refound.h"
-#include "store/offsite/offsite_restores.h"
-#include "store/storage/locate_task_data.h"
-#include "store/storage/storage_had_data.h"
+#include "store/offsite/data_operation.h"
+#include "store/storage/datasets.h"
+#include "store/storage/storage_mark.h"
 
 #define DL           "/srv/dl"
 #define MEDIA        "/mnt/media"
@@ -261,7 +261,7 @@ static void a_new_home_must_have_the_data_of_the_old_one(void **state)
     set_stopped("writer", true);
     set_stopped("reader", true);
     set_home("/srv", "n2");
-    assert_true(storage_is_marked(lab.store, "n2", DL));
+    assert_true(storage_mark_exists(lab.store, "n2", DL));
 }
 
 static void a_home_whose_disk_is_away_is_not_replaced_by_another_node(void **state)
@@ -818,12 +818,12 @@ static void a_one_off_command_keeps_the_options_of_a_removed_stacks_volume(void 
 static void a_volume_is_restored_beside_the_host_path_of_its_stopped_service(void **state)
 {
     (void)state;
-    const struct offsite_restore row = {.kind = OFFSITE_VOLUME, .destination = "app_a"};
+    const struct data_operation row = {.kind = OFFSITE_VOLUME, .destination = "app_a"};
     cleanup_of(restore_place) struct restore_place place = {0};
     put(DL, "-D-");
     DEPLOY("app", SERVICE("a", MOUNTS(RW(DL))));
     DEPLOY("app", REPLICAS("a", 0, MOUNTS(RW(DL), VOLUME("app_a"))));
-    offsite_restore_place(lab.store, &row, &place);
+    data_operation_place(lab.store, &row, &place);
     assert_int_equal(place.node_id, 2);
     assert_false(place.anywhere);
 }
@@ -895,7 +895,7 @@ static void a_namesake_takes_a_home_over_once_it_reports_data(void **state)
     put(DL, "Deee");
     join("n1", 4);
     assert_true(is_home_on_namesake());
-    assert_true(storage_is_marked(lab.store, "n1", DL));
+    assert_true(storage_mark_exists(lab.store, "n1", DL));
     put(DL, "DeeD");
     settle();
     assert_false(is_home_on_namesake());

@@ -4,8 +4,8 @@
 #include "tests/unit/node/replicated.h"
 
 #include "base/reason.h"
-#include "node/monitor/notify/choose_alerts_to_send.h"
-#include "node/monitor/status/diagnose_volume_copies.h"
+#include "node/monitor/notify/alerts.h"
+#include "node/monitor/status/diagnose_copies.h"
 #include "node/plan/impact.h"
 #include "node/plan/stackplan.h"
 #include "scheduler/storage/replication.h"
@@ -169,7 +169,7 @@ static void assert_operation(const char *status)
     assert_int_equal(all.restores_n, status != NULL);
     if (!status)
         return;
-    cleanup_free char *actual = offsite_restore_status(lab.store, all.restores);
+    cleanup_free char *actual = data_operation_status(lab.store, all.restores);
     assert_string_equal(actual, status);
 }
 
@@ -436,7 +436,7 @@ static void a_recovered_cluster_uses_no_copy_until_a_user_chooses(void **state)
     change(CHANGE_RECOVERED, &(struct change_recovered){.epoch = 1, .node_id = 1});
     settle();
     assert_on("db", "");
-    assert_string_equal(replication_state_text(read_row("app_a")), COPIES_UNDECIDED);
+    assert_string_equal(replication_text_state(read_row("app_a")), COPIES_UNDECIDED);
     change(CHANGE_COPY, &(struct change_copy){.volume_id = row.id,
                                               .operation = COPY_OP_FORCE,
                                               .node_id = 1,
@@ -597,7 +597,7 @@ static void a_resync_is_no_longer_shown_once_the_primary_is_down(void **state)
     PRIMARY_SAYS("app_a", COPY_OP_ALONE);
     PRIMARY_SAYS("app_a", COPY_OP_REPORT, .number = 61, .report.reserved_bytes = GIB);
     set_status(1, NODE_DOWN);
-    assert_string_equal(replication_state_text(read_row("app_a")), COPIES_BEHIND);
+    assert_string_equal(replication_text_state(read_row("app_a")), COPIES_BEHIND);
     assert_int_equal(row.replication.primary.reserved_bytes, GIB);
 }
 
@@ -649,7 +649,7 @@ static void the_cluster_is_not_well_while_a_volume_has_one_good_copy(void **stat
     set_status(2, NODE_UP);
     PRIMARY_SAYS("app_a", COPY_OP_REPORT, .number = 61);
     assert_unwell("UTC, and catching up (61%)");
-    assert_string_equal(replication_state_text(read_row("app_a")), COPIES_CATCHING_UP);
+    assert_string_equal(replication_text_state(read_row("app_a")), COPIES_CATCHING_UP);
     catch_up("app_a");
     assert_well("app");
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lists that have no order in a Compose file are no change when they stand in another one. */
-#include "node/plan/stable_list_order.h"
+#include "node/plan/legacy_defaults.h"
+#include "node/plan/stable_order.h"
 
 #include "base/buf.h"
 #include "base/mem.h"
@@ -81,20 +82,20 @@ static void only_new_services_and_images_get_the_check_of_their_image(void **sta
     (void)state;
     const struct spec released = {.image = S("web:1")};
     struct spec fresh = released, same = released, other = {.image = S("web:2")};
-    stable_order_image_check(&fresh, NULL, 8);
+    legacy_defaults_image_check(&fresh, NULL, 8);
     assert_int_equal(spec_change(&released, &fresh), SPEC_SAME);
-    stable_order_image_check(&fresh, NULL, 9);
+    legacy_defaults_image_check(&fresh, NULL, 9);
     assert_int_equal(fresh.health.image_check, IMAGE_CHECK_ON);
     assert_int_equal(fresh.health.on_unhealthy, UNHEALTHY_KEEP);
-    stable_order_image_check(&other, &released, 9);
+    legacy_defaults_image_check(&other, &released, 9);
     assert_int_equal(other.health.image_check, IMAGE_CHECK_ON);
 
-    stable_order_image_check(&same, &released, 9);
+    legacy_defaults_image_check(&same, &released, 9);
     assert_int_equal(spec_change(&released, &same), SPEC_SAME);
     same.health.image_check = IMAGE_CHECK_OFF;
-    stable_order_image_check(&same, &released, 9);
+    legacy_defaults_image_check(&same, &released, 9);
     assert_int_equal(spec_change(&released, &same), SPEC_SAME);
-    stable_order_image_check(&same, &fresh, 9);
+    legacy_defaults_image_check(&same, &fresh, 9);
     assert_int_equal(spec_change(&fresh, &same), SPEC_SAME);
 }
 

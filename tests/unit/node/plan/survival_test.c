@@ -3,7 +3,7 @@
  * given. */
 #include "tests/unit/node/replicated.h"
 
-#include "node/plan/node_facts_for_plan.h"
+#include "node/plan/plan_facts.h"
 #include "node/plan/stackplan.h"
 
 #define LINE "'x-wherry: {copies: 2}'"

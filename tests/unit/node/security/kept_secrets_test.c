@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which values of a deploy's secrets give way to stored ones. */
-#include "node/security/trust/keep_stored_secret_values.h"
+#include "node/security/trust/kept_secrets.h"
 
 #include "base/base.h"
 

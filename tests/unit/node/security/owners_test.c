@@ -10,7 +10,7 @@
 #include "base/reason.h"
 #include "node/security/auth/image_rights.h"
 #include "node/security/auth/rights.h"
-#include "store/resource_owner.h"
+#include "store/owner.h"
 
 #define DIGEST       "sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 #define SPEC(json)   "'services': [{'name': 's', 'spec': {'replicas': 1, " json "}}]"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The user at the other end of a Unix socket. */
-#include "node/security/auth/unix_socket_peer_user.h"
+#include "node/security/auth/unix_user.h"
 
 #include "base/base.h"
 

@@ -11,7 +11,7 @@
 #include "base/base.h"
 #include "cluster/api/api.h"
 #include "node/security/auth/rights.h"
-#include "node/security/auth/takeover_risks.h"
+#include "node/security/auth/shared_access.h"
 #include "store/spec/privilege.h"
 
 #define OPTIONS(json) "{'options': {" json "}}"

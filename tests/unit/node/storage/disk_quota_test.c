@@ -2,7 +2,7 @@
 /* The arithmetic of disk quotas, which tasks are stopped, and the size of a hostile tree. */
 #include "base/base.h"
 #include "base/fs/file.h"
-#include "node/storage/usage/stop_growth_over_quota.h"
+#include "node/storage/usage/disk_growth.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

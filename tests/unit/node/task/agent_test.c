@@ -5,7 +5,7 @@
  */
 #include "node/cluster/member/propose.h"
 #include "node/common/daemon.h"
-#include "node/task/agent/agent_private.h"
+#include "node/task/agent/agent_internal.h"
 #include "node/task/agent/task_drain.h"
 #include "node/task/container_poll.h"
 #include "node/task/daemon_state_for_tasks.h"
@@ -21,7 +21,7 @@
 #include "base/mem.h"
 #include "base/reason.h"
 #include "base/time/clock.h"
-#include "node/task/storage/stop_tasks_using_volume.h"
+#include "node/task/storage/volume_hold.h"
 #include "runtime/container/lifecycle/idle_sleep.h"
 
 #include <setjmp.h>
@@ -234,8 +234,8 @@ const struct gate *const *gates_list(void)
 }
 
 /* They do not sleep. */
-bool container_has_stop_note(const struct runtime *rt, const char *id, int64_t run,
-                             struct held_ports *ret_ports)
+bool idle_sleep_has_stop_note(const struct runtime *rt, const char *id, int64_t run,
+                              struct held_ports *ret_ports)
 {
     (void)rt, (void)id, (void)run, (void)ret_ports;
     return false;
@@ -350,7 +350,7 @@ static struct play *play_new(struct spec spec)
     p->task.addresses_n = 1;
     p->task.addresses[0].address = str_copy("10.192.16.5");
     p->spec = spec;
-    p->agent = agent_new(&p->daemon, cluster_owner_of(&p->spec), NULL, &p->task, &p->spec);
+    p->agent = agent_new(&p->daemon, agent_owner_of_cluster(&p->spec), NULL, &p->task, &p->spec);
     p->agent->known = true;
     return p;
 }
@@ -1414,7 +1414,7 @@ static void a_companion_waits_for_the_other(void **state)
     p->task.id = 8;
     p->task.network_task = 7;
     p->task.addresses_n = 0;
-    p->agent = agent_new(&p->daemon, cluster_owner_of(&p->spec), NULL, &p->task, &p->spec);
+    p->agent = agent_new(&p->daemon, agent_owner_of_cluster(&p->spec), NULL, &p->task, &p->spec);
     p->task.addresses_n = 1;
     p->agent->known = true;
     assert_string_equal(p->agent->view.netns, "/run/x/netns/t7");

@@ -3,12 +3,12 @@
  * What a spec means on a machine. Every field of its options is set by itself, through the record's
  * own table: one that changes nothing of what is on disk would be dropped silently, so it fails.
  */
-#include "node/task/agent/task_to_container_spec.h"
+#include "node/task/agent/task_container.h"
 
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "runtime/bundle/container_spec_json.h"
+#include "runtime/bundle/container_json.h"
 
 #include <jansson.h>
 #include <setjmp.h>
@@ -29,7 +29,7 @@ static char *text_of(const struct spec *spec)
 {
     struct container_spec container;
     struct err err;
-    cleanup_free char *hostname = container_hostname(spec, &task);
+    cleanup_free char *hostname = task_container_hostname(spec, &task);
     task_container(&(struct container_of){.spec = spec,
                                           .id = "t42",
                                           .hostname = hostname,
@@ -37,7 +37,7 @@ static char *text_of(const struct spec *spec)
                                           .node_address = "192.0.2.7",
                                           .netns = "/run/netns/t42"},
                    &container);
-    json_t *json = container_to_json(&container, &err);
+    json_t *json = container_json_write(&container, &err);
     char *text = json_dumps(json, JSON_COMPACT | JSON_SORT_KEYS);
     json_decref(json);
     record_release(&container_spec_type, &container);
@@ -324,7 +324,7 @@ static void a_long_name_has_a_host_name_of_its_own(void **state)
     for (int i = 0; i < 3; i++) {
         memset(letters[i], 'a', 61 + (size_t)i);
         struct task longest = {.service = letters[i], .slot = 1};
-        names[i] = container_hostname(&spec, &longest);
+        names[i] = task_container_hostname(&spec, &longest);
         assert_int_equal(strlen(names[i]), 63);
         assert_string_equal(names[i] + 61, "-1");
     }
@@ -332,7 +332,7 @@ static void a_long_name_has_a_host_name_of_its_own(void **state)
     assert_string_not_equal(names[1], names[2]);
     letters[2][62] = 'b'; /* only its end is another */
     struct task other = {.service = letters[2], .slot = 1};
-    cleanup_free char *name = container_hostname(&spec, &other);
+    cleanup_free char *name = task_container_hostname(&spec, &other);
     assert_string_not_equal(name, names[2]);
     for (int i = 0; i < 3; i++)
         free(names[i]);

@@ -9,7 +9,7 @@
 
 #define MIB INT64_C(1048576)
 
-/* They are added in the order into which history_fit() sorts them. */
+/* They are added in the order into which history_budget_fit() sorts them. */
 static struct history_share shares[2 * HISTORY_TASKS_MAX];
 static size_t n;
 
@@ -36,11 +36,11 @@ static void test_a_large_log_displaces_only_its_own_service(void **state)
     add(1, 1, 1, MIB);
     add(1, 2, 1, MIB);
     add(1, 2, 1, 64 * MIB);
-    history_fit(shares, n, 10 * MIB);
+    history_budget_fit(shares, n, 10 * MIB);
     assert_int_equal(shares[0].bytes, MIB);
     assert_int_equal(shares[1].bytes, 0);
     assert_int_equal(shares[2].bytes, 8 * MIB);
-    history_fit(shares, n, 0);
+    history_budget_fit(shares, n, 0);
     assert_int_equal(shares[0].bytes + shares[2].bytes, 0);
 }
 
@@ -52,7 +52,7 @@ static void test_many_services_displace_only_their_own_stack(void **state)
     add(1, 1, 1, 2 * MIB);
     for (int i = 0; i < HISTORY_TASKS_MAX; i++)
         add(2, 2 + i, 1, MIB);
-    history_fit(shares, n, 900 * MIB);
+    history_budget_fit(shares, n, 900 * MIB);
     for (size_t i = 0; i < n; i++)
         left += shares[i].bytes > 0;
     assert_int_equal(left, HISTORY_TASKS_MAX);
@@ -65,7 +65,7 @@ static void test_a_slot_keeps_its_newest_tasks(void **state)
     add(1, 1, 2, 1);
     for (int i = 0; i <= HISTORY_SLOT_TASKS_MAX; i++)
         add(1, 1, 1, 1);
-    history_fit(shares, n, MIB);
+    history_budget_fit(shares, n, MIB);
     for (size_t i = 0; i < n; i++)
         assert_int_equal(shares[i].bytes, i != 1);
 }
@@ -73,9 +73,9 @@ static void test_a_slot_keeps_its_newest_tasks(void **state)
 static void test_deleting_does_not_move_the_limit_of_a_disk(void **state)
 {
     (void)state;
-    assert_int_equal(history_disk_limit(500 * MIB, 0), 50 * MIB);
-    assert_int_equal(history_disk_limit(50 * MIB, 450 * MIB), 50 * MIB);
-    assert_int_equal(history_disk_limit(MIB, 0), HISTORY_MIN_BYTES);
+    assert_int_equal(history_budget_disk_limit(500 * MIB, 0), 50 * MIB);
+    assert_int_equal(history_budget_disk_limit(50 * MIB, 450 * MIB), 50 * MIB);
+    assert_int_equal(history_budget_disk_limit(MIB, 0), HISTORY_MIN_BYTES);
 }
 
 int main(void)

@@ -3,8 +3,8 @@
 #include "node/task/sleep/idle.h"
 
 #include "node/task/sleep/wake_order.h"
-#include "runtime/net/detect_incoming_requests.h"
 #include "runtime/net/tcp_connections.h"
+#include "runtime/net/traffic_watch.h"
 #include "runtime/swap/swap_out.h"
 
 #include <setjmp.h>

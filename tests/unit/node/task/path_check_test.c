@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/task/storage/host_path_check.h"
+#include "node/task/storage/path_check.h"
 
 #include "base/base.h"
 #include "base/fs/file.h"

@@ -59,7 +59,7 @@ export function Output({ text, failed, area, file, plan, isOver }) {
   const isInPlan = (line) =>
     plan && plan.items.some((item) => item.action === "dangerous" && line.endsWith(item.detail));
   const isMessage = (line) => /^(wherry|error|warning): /.test(line);
-  // With --json, the command line repeats its error for programs (cli/common/print_error.c).
+  // With --json, the command line repeats its error for programs (cli/common/cli_print_error.c).
   const lines = text.split("\n").filter((line) => line && !line.startsWith('{"error": ') && !isInPlan(line));
   const rest = lines.filter((line) => !isMessage(line));
   const progress = rest.length > 0 && <pre>{rest.slice(-40).join("\n")}</pre>;
