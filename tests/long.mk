@@ -78,6 +78,7 @@ long-sleep: export CHECK_JOBS = 1
 BUILD_cri = cri
 BUILD_published = cri
 BUILD_kubeadm = cri $(O)/tests/unit/runtime/pod_test
+BUILD_kernel = $(BUILD_kubeadm)
 BUILD_server = static
 BUILD_stories = $(O)/tests/sim/system_test sanitized-programs
 
