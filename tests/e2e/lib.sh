@@ -137,7 +137,7 @@ test_case() {
     shift
     count_timeouts
     if [ -n "${LAB_VM:-}" ] && grep -qxF "$name: $what" "$top/tests/e2e/lib/vm/skipped"; then
-        echo "skip $name: $what"
+        echo "skip $name: $what: it does not apply to a virtual machine"
     elif out=$("$@" 2>&1) && [ ! -e "$timeouts" ]; then
         passed=$((passed + 1))
         echo "ok   $name: $what"
