@@ -107,7 +107,7 @@ export function Issues({ health, concerns }) {
   const findings = health.data?.findings.filter(concerns) ?? [];
   return (
     findings.length > 0 && (
-      <Card title="Issues">
+      <Card title="Problems">
         <Findings findings={findings} />
       </Card>
     )
