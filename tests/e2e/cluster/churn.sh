@@ -104,11 +104,11 @@ clean_up() {
 
 # --- what a node holds ----------------------------------------------------------------------------
 
-# Lists, with numbers and digests masked, since task IDs change. The Raft log and the logs of running
+# Lists, with numbers and digests masked, since task IDs change. The Raft log, the usage history and the logs of running
 # containers have their own limits.
 descriptors() { find "/proc/$(daemon_pid "$1")/fd" -type l -printf '%l\n' | grep -v /raft/; }
 mounts() { awk '{print $5}' /proc/self/mountinfo | grep -E "^($LAB_DATA|$LAB_RUN)/$1/"; }
-files() { find "$LAB_DATA/$1" "$LAB_RUN/$1" -xdev \( -name raft -o -name rootfs -o -name log \) -prune -o ! -type d -print; }
+files() { find "$LAB_DATA/$1" "$LAB_RUN/$1" -xdev \( -name raft -o -name rootfs -o -name log -o -name usage \) -prune -o ! -type d -print; }
 directories() { find "$LAB_DATA/$1" "$LAB_RUN/$1" -xdev -mindepth 2 -name rootfs -prune -o -type d -print; }
 cgroups() { host_cgroup_dirs "$1" | grep '/container/'; }
 links() { in_host "$1" ip -br link | cut -d' ' -f1; }
