@@ -6,8 +6,8 @@
  * A new part is one row in subsystems.c. Most parts are controllers
  * (common/controller.h), so their row only starts them. Loop thread.
  *
- *     parts_start(STAGE_MACHINE) → parts_start(STAGE_NODE) → subsystems_on_change()* →
- * subsystems_stop()
+ *     subsystems_start(STAGE_MACHINE) → subsystems_start(STAGE_NODE)
+ *         → subsystems_on_change()* → subsystems_stop()
  */
 #ifndef WHERRY_NODE_SUBSYSTEMS_H
 #define WHERRY_NODE_SUBSYSTEMS_H

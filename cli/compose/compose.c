@@ -233,7 +233,7 @@ static const struct compose_key root_keys[] = {
     {"services", .read = read_services}, {"networks", .read = read_networks},
     {"volumes", .read = read_volumes},   {"configs", .read = read_configs},
     {"include", .state = KEY_NOTED},  /* compose_gather */
-    {"x-wherry", .state = KEY_NOTED}, /* compose_read_ingress */
+    {"x-wherry", .state = KEY_NOTED}, /* compose_ingress_read */
     {"models", .state = KEY_IGNORED},    {"secrets", .read = read_secrets},
 };
 

@@ -4,8 +4,8 @@
  *
  *     struct app_template app = {.stack = "blog"};
  *     catalog_read(catalog, "wordpress", &app, err);    one reader for each format (catalog.h)
- *     template_prepare(&app, err);                      (template_project.h)
- *     template_write(&app, "blog", err);
+ *     template_project_prepare(&app, err);              (template_project.h)
+ *     template_project_write(&app, "blog", err);
  *     template_release(&app);
  *
  * Everything from a catalog is untrusted. The functions that add to a template return no error.

@@ -323,7 +323,7 @@ void compose_ingress_read(struct reader *r, const struct yaml *root)
     static const struct compose_key keys[] = {
         {"traefik-labels", IN(struct foreign, labels, VALUE_BOOL)},
         {"uncloud-ports", IN(struct foreign, x_ports, VALUE_BOOL)},
-        {"sleep", .state = KEY_NOTED}, /* compose_read_sleep */
+        {"sleep", .state = KEY_NOTED}, /* compose_sleep_read */
         {"egress", .read = compose_egress_read_stack},
         {"backup-before-deploy", .read = compose_backup_read_stack},
     };

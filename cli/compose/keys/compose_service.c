@@ -208,7 +208,7 @@ static const struct compose_key service_keys[] = {
     {"userns_mode", .read = compose_read_userns_mode},
     {"cgroup", .read = compose_read_cgroup},
     {"isolation", .read = compose_read_isolation},
-    {"build", .state = KEY_NOTED}, /* compose_settle_builds */
+    {"build", .state = KEY_NOTED}, /* compose_build_settle */
     {"cgroup_parent", KEY_IGNORED,
      .advice = "each task has its own cgroup under the daemon's, used to limit, measure and stop "
                "it; set limits with deploy.resources"},
@@ -224,11 +224,11 @@ static const struct compose_key service_keys[] = {
     {"extends", .state = KEY_NOTED}, /* compose_extend */
     {"external_links", .read = compose_read_external_links},
     {"links", .state = KEY_NOTED},       /* after depends_on */
-    {"mac_address", .state = KEY_NOTED}, /* compose_settle_macs */
+    {"mac_address", .state = KEY_NOTED}, /* compose_mac_settle */
     {"models", KEY_IGNORED,
      .advice = "run the model as a service, and set its URL in environment:"},
     {"post_start", .read = compose_read_post_start},
-    {"pre_start", .state = KEY_NOTED}, /* compose_settle_pre_start */
+    {"pre_start", .state = KEY_NOTED}, /* compose_prestart_settle */
     {"pre_stop", .read = compose_read_pre_stop},
     {"profiles", .state = KEY_NOTED}, /* see compose_profiles.c */
     {"provider", KEY_REFUSED,

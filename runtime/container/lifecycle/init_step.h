@@ -7,7 +7,7 @@
  * number (which counts the container's starts). So any operation that stops, kills, limits, adopts
  * or removes the container also applies to a running step.
  *
- *     container_start_step(1) → EXITED 0 → container_start_step(2) → … → container_start()
+ *     init_step_start(1) → EXITED 0 → init_step_start(2) → … → container_start()
  *
  * A file on disk, the "step note", records which step the latest process belongs to. So a step's
  * exit is never mistaken for the exit of the container's main program. A finished step need not run

@@ -2,8 +2,8 @@
 /*
  * docker_request - one request to the Engine API, from its route to its answer.
  *
- *     handler ─► docker_call ─► callback ─► … ─┬─► docker_answer, docker_refuse, docker_fail
- *                                              └─► docker_watch ─► http_stream … ─► docker_end
+ *     handler ─► _call ─► callback ─► … ─┬─► _answer, _refuse or _fail
+ *                                        └─► _watch ─► http_stream … ─► _end
  *
  * The Engine API is Docker's HTTP API. An "API method" or "verb" is a call of Wherry's own API,
  * which a handler makes to do the work. Handlers do not block: they continue in callbacks
