@@ -94,12 +94,11 @@ installedserver() {
     test_case "until the port is allowed" is_open 7400
 
     test_case "the containers run on through the upgrade" upgrade_package
-    test_case "Wherry's and Docker's containers have their network" both_have_network
-    test_case "a container from before stays unconfined" has_label web unconfined
-    test_case "so do its health checks" is_checked_as unconfined
-    test_case "the profile is not loaded yet" is "$(is_loaded)" 0
+    test_case "Wherry's and Docker's containers have their network" wait_for 30 both_have_network
+    test_case "a container from before stays confined" has_label web "$confined"
+    test_case "so do its health checks" is_checked_as "$confined"
     test_case "the stack restarts" wherry restart shop
-    test_case "a container is now confined" has_label web "$confined"
+    test_case "a new container is confined" has_label web "$confined"
     test_case "so are its health checks" is_checked_as "$confined"
     test_case "and its commands" says "$confined" inside web "$label"
     test_case "which cannot write to /proc" says 'Permission denied' inside web "$write_proc"
