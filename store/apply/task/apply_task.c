@@ -337,7 +337,7 @@ int apply_task_end(struct apply *apply, const struct change_task_end *change, st
     }
     if (task.desired != DESIRED_END) {
         cleanup_free char *title = task_title(&task);
-        evidence_note(apply, &task, apply_clock_ms(apply));
+        evidence_on_ended(apply, &task);
         task.desired = DESIRED_END;
         note_departure(apply, &task, title);
         apply_put(apply, TABLE_TASK, &task);

@@ -148,6 +148,19 @@ void evidence_note(struct apply *apply, const struct task *task, int64_t until_m
     save_quietly(apply, &service);
 }
 
+void evidence_on_ended(struct apply *apply, const struct task *task)
+{
+    cleanup_of(service) struct service service = {0};
+    evidence_note(apply, task, apply_clock_ms(apply));
+    if (store_level(apply->store) < BLAME_LEVEL ||
+        store_get(apply->store, TABLE_SERVICE, task->service_id, &service) < 0 ||
+        service.proof == PROOF_GIVEN || service.rollout != ROLLOUT_DONE ||
+        task->revision != service.revision || !evidence_is_serving(apply, &service, task))
+        return;
+    service.proof = PROOF_GIVEN;
+    save_quietly(apply, &service);
+}
+
 static void note_slot(struct apply *apply, int64_t service_id, int64_t slot)
 {
     sqlite3_stmt *stmt = sql(&apply->store->sql, SQL_TASK_IN_SLOT);

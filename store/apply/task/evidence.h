@@ -57,6 +57,10 @@ bool evidence_is_against(const struct service *service);
  * long-running or that its revision works. */
 void evidence_note(struct apply *apply, const struct task *task, int64_t until_ms);
 
+/* Call evidence_note() for @task, which is about to be told to end. If it is serving after a
+ * finished rollout, that proves its revision too, because no other task may get the time to. */
+void evidence_on_ended(struct apply *apply, const struct task *task);
+
 /* Record that the revision of @service is being tried, because @task was placed. Also call
  * evidence_note() for the task that @task replaces, and for the first replica, which stands for all
  * others. */

@@ -592,3 +592,28 @@ STAGED_RUN(the_command_line_and_the_browser_have_the_same_results)
         expect(!str_equal(before, after) && str_equal(after, succeeds(N1, "ls %s twin", format)));
     }
 }
+
+static void write_pod(int release)
+{
+    compose("app",
+            "volumes: {data: {}}\nservices:\n"
+            "  a: {" MOUNT " image: a, environment: {SERVICE: a, RELEASE: %d}}\n"
+            "  b: {network_mode: 'service:a', x-wherry: {sidecar: true}, image: b,"
+            " environment: {SERVICE: b, RELEASE: %d}}\n",
+            release, release);
+}
+
+STAGED_RUN(undo_returns_to_a_deploy_whose_sidecar_was_drained_after_a_moment)
+{
+    form_cluster_of(1);
+    write_pod(1);
+    succeeds(N1, DEPLOY);
+    pass_time(11000);
+    write_pod(2);
+    succeeds(N1, DEPLOY);
+    pass_time(5000);
+    succeeds(N1, "node drain --yes n1");
+    write_pod(3);
+    succeeds(N1, DEPLOY " --detach");
+    expect(lines(succeeds(N1, "rollback --dry-run app"), "returns to deploy 2"));
+}
