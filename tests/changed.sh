@@ -10,7 +10,7 @@ set -eo pipefail
 cd "$(dirname "$0")/.."
 git() { command git -c safe.directory='*' -c core.quotePath=false "$@"; }
 
-since() { { git diff --name-only --diff-filter=d "$1" && git ls-files -o --exclude-standard; } | sort -u; }
+since() { { git diff --name-only --no-renames --diff-filter=d "$1" && git ls-files -o --exclude-standard; } | sort -u; }
 
 files() {
     [ -z "${SINCE:-}" ] || { since "$SINCE"; return; }

@@ -389,7 +389,7 @@ static void dokploy_read(const struct catalog *catalog, const char *file, struct
     cleanup_free char *toml_path = str_printf("%s/template.toml", file);
     cleanup_buf struct buf compose = BUF_INIT;
     cleanup_buf struct buf toml = BUF_INIT;
-    json_t *root;
+    json_t *root = NULL;
     if (catalog_read_file(catalog, compose_path, &compose, &app->failure) < 0 ||
         catalog_read_file(catalog, toml_path, &toml, &app->failure) < 0 ||
         !template_set_compose(app, compose.data))
