@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What happened during one deploy: its build, its events, and the last lines of the tasks that failed.
-import { call, fromHex } from "../api.js";
+import { call, fromHex, sleep } from "../api.js";
 import { askNodes, cluster, useCall, useLoad } from "../cluster.js";
 import { clock } from "../format.js";
 import { LogReader } from "../logtext.js";
@@ -8,9 +8,24 @@ import { Loaded, Missing, State, Table, Words } from "../widgets.jsx";
 
 const EVENTS_MAX = 100;
 const LINES = 20;
+const READ_ATTEMPTS = 5;
+const READ_PAUSE_MS = 500;
 
 const hasFailed = (t) =>
   t.state === "failed" || t.health === "unhealthy" || t.failing || t.restarts > 0 || t.exit_code > 0;
+
+/** A rollback may remove the task after it was listed, and its node takes a moment to keep the log. */
+async function readLog(task) {
+  for (let attempt = 1; ; attempt++) {
+    const kept_on = task.earlier || attempt > 1 ? task.node : "";
+    try {
+      return await call("logs.read", { task_id: task.id, kept_on, has_tail: true, tail: LINES });
+    } catch (error) {
+      if (error.reason !== "no_such_task" || attempt === READ_ATTEMPTS) throw error;
+      await sleep(READ_PAUSE_MS);
+    }
+  }
+}
 
 /** The newest failed task of each service that the deploy has changed, with the end of its log. */
 async function failures(stack, { changes }, isDuring) {
@@ -26,8 +41,7 @@ async function failures(stack, { changes }, isDuring) {
     const made = revisions.find((r) => isDuring(r.made_ms));
     const task = failed.find((t) => t.revision === made?.revision);
     if (!task) continue;
-    const request = { task_id: task.id, kept_on: task.earlier ? task.node : "", has_tail: true, tail: LINES };
-    const text = await call("logs.read", request).then(
+    const text = await readLog(task).then(
       ({ lines }) =>
         new LogReader()
           .take(fromHex(lines))
