@@ -219,19 +219,46 @@ bool store_request(struct store *store, const unsigned char id[REQUEST_ID_BYTES]
     return true;
 }
 
+enum {
+    REQUESTS_AGE_LEVEL = 12,
+    REQUESTS_HALF_LIFE_MS = 5 * 60 * 1000,
+};
+
+/* Returns how many requests are known, and the index at which the oldest was applied. */
+static int64_t requests_known(struct store *store, int64_t *ret_oldest_index)
+{
+    sqlite3_stmt *stmt = sql(&store->sql, SQL_REQUEST_FROM);
+    sql_int(stmt, 1, store->meta.last_request - REQUESTS_KEPT + 1);
+    *ret_oldest_index = 0;
+    if (!sql_step(stmt))
+        return 0;
+    const int64_t known = store->meta.last_request - sqlite3_column_int64(stmt, 0) + 1;
+    *ret_oldest_index = sqlite3_column_int64(stmt, 1);
+    sql_reset(stmt);
+    return known;
+}
+
 bool request_may_be_forgotten(struct store *store, int64_t begin)
 {
-    int64_t oldest = store->meta.last_request - REQUESTS_KEPT + 1;
-    if (begin == 0 || oldest <= 1)
+    const int64_t least =
+        store_level(store) >= REQUESTS_AGE_LEVEL ? REQUESTS_KEPT_MIN : REQUESTS_KEPT;
+    if (begin == 0 || store->meta.last_request <= least)
         return false;
     /* It was applied after @begin, if at all; what was forgotten, at this index at the latest. */
-    sqlite3_stmt *stmt = sql(&store->sql, SQL_REQUEST_AT);
-    sql_int(stmt, 1, oldest);
-    if (!sql_step(stmt))
-        return false;
-    bool forgotten = begin < sqlite3_column_int64(stmt, 0);
-    sql_reset(stmt);
-    return forgotten;
+    int64_t oldest_index;
+    const int64_t known = requests_known(store, &oldest_index);
+    return known >= least && known < store->meta.last_request && begin < oldest_index;
+}
+
+void requests_age(struct store *store, int64_t before_ms)
+{
+    if (store->meta.time_ms / REQUESTS_HALF_LIFE_MS == before_ms / REQUESTS_HALF_LIFE_MS ||
+        store->meta.last_request <= REQUESTS_KEPT_MIN || store_level(store) < REQUESTS_AGE_LEVEL)
+        return;
+    int64_t oldest_index;
+    const int64_t half = requests_known(store, &oldest_index) / 2;
+    drop_up_to(store, SQL_REQUEST_DROP,
+               store->meta.last_request - (half > REQUESTS_KEPT_MIN ? half : REQUESTS_KEPT_MIN));
 }
 
 void request_put(struct store *store, const unsigned char id[REQUEST_ID_BYTES],

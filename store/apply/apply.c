@@ -278,6 +278,7 @@ int batch_write(struct store *store, int64_t index, const void *batch, size_t le
         return rv;
     }
     struct change_result *results = mem_alloc(n, sizeof(*results));
+    const int64_t before_ms = store->meta.time_ms;
     store->meta.index = index;
     if (now_ms > store->meta.time_ms)
         store->meta.time_ms = now_ms;
@@ -288,6 +289,7 @@ int batch_write(struct store *store, int64_t index, const void *batch, size_t le
         pass = (struct pass){.store = store, .ahead_ms = ahead_ms, .savepoints = true};
         check(apply_all(&pass, changes, n, results));
     }
+    requests_age(store, before_ms);
     free_changes(changes, n);
     *ret_written = (struct written){.results = results, .n = n, .tables = pass.changed};
     return 0;

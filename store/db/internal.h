@@ -16,6 +16,7 @@ enum {
     SERVICES_MAX = 1000,  /* of a stack */
     WATCHERS_MAX = 8,
     REQUESTS_KEPT = 65536,
+    REQUESTS_KEPT_MIN = 4096,
 };
 
 /* Numbers of the state that are no rows; table meta holds them by position. Kept in memory and
@@ -178,6 +179,11 @@ void request_put(struct store *store, const unsigned char id[REQUEST_ID_BYTES],
 /* Forget events beyond EVENTS_KEPT and requests beyond REQUESTS_KEPT, if there are more than at
  * @before. It ends each transaction: one statement for all its changes. */
 void store_forget_old(struct store *store, const struct store_meta *before);
+
+/* Forget the older half of the requests every five minutes, but keep REQUESTS_KEPT_MIN. Retries
+ * come within seconds, so only a burst needs the memory for more. @before_ms is the state's time
+ * before the batch. */
+void requests_age(struct store *store, int64_t before_ms);
 
 /* Call the watchers with @tables, if any. */
 void store_notify(struct store *store, uint64_t tables);

@@ -179,21 +179,25 @@ static void test_a_repeated_request_gets_its_first_result(void **state)
     assert_int_equal(known.id, made.id);
 }
 
+static void init_cluster_at(struct world *w, int level)
+{
+    struct change_cluster_init init = {
+        .cluster = {.uuid = "0123456789abcdef0123456789abcdef",
+                    .ca = "PEM",
+                    .pool = "10.192.0.0/10",
+                    .vxlan_id = 77,
+                    .level = level},
+        .node = {
+            .name = "n1", .address = "10.0.0.1:7400", .level = level, .public_key = BYTES("key1")}};
+    must(w, CHANGE_CLUSTER_INIT, &init);
+}
+
 static void test_a_remembered_refusal_keeps_its_reason(void **state)
 {
     static const unsigned char id[REQUEST_ID_BYTES] = {1};
     struct world *w = *state;
     struct change_result known;
-    struct change_cluster_init init = {.cluster = {.uuid = "0123456789abcdef0123456789abcdef",
-                                                   .ca = "PEM",
-                                                   .pool = "10.192.0.0/10",
-                                                   .vxlan_id = 77,
-                                                   .level = LEVEL_KNOWN},
-                                       .node = {.name = "n1",
-                                                .address = "10.0.0.1:7400",
-                                                .level = LEVEL_KNOWN,
-                                                .public_key = BYTES("key1")}};
-    must(w, CHANGE_CLUSTER_INIT, &init);
+    init_cluster_at(w, LEVEL_KNOWN);
     struct change_result refusal =
         submit_as(w, CHANGE_STACK_REMOVE, &(struct change_stack_remove){.name = "a b"}, id);
     assert_true(store_request(w->store, id, &known));
@@ -223,19 +227,16 @@ static struct change_result submit_begun(struct world *w, void *body, unsigned n
     return result;
 }
 
-static void test_the_oldest_request_is_forgotten(void **state)
+enum {
+    STEP = 1024
+};
+
+/* Requests with the numbers from 0 to @count - 1, STEP of them in each batch. */
+static void submit_many(struct world *w, void *body, unsigned count)
 {
-    struct world *w = *state;
-    enum {
-        KEPT = 65536,
-        STEP = 1024
-    };
-    init_cluster(w);
-    int64_t first = w->index + 1;
-    struct change_service_scale scale = {.stack = "a", .service = "b"};
-    struct change change = {.kind = CHANGE_SERVICE_SCALE, .has_request_id = true, .body = &scale};
+    struct change change = {.kind = CHANGE_SERVICE_SCALE, .has_request_id = true, .body = body};
     struct buf encoded[STEP] = {0};
-    for (unsigned n = 0; n < KEPT + STEP;) {
+    for (unsigned n = 0; n < count;) {
         cleanup_buf struct buf batch = BUF_INIT;
         for (unsigned i = 0; i < STEP; i++, n++) {
             memcpy(change.request_id, &n, sizeof(n));
@@ -249,6 +250,71 @@ static void test_the_oldest_request_is_forgotten(void **state)
     }
     for (unsigned i = 0; i < STEP; i++)
         buf_release(&encoded[i]);
+}
+
+static bool is_known(struct world *w, unsigned n)
+{
+    struct change_result result;
+    unsigned char id[REQUEST_ID_BYTES] = {0};
+    memcpy(id, &n, sizeof(n));
+    return store_request(w->store, id, &result);
+}
+
+/* Lets five minutes pass, and repeats the newest request so that no row is added. */
+static void age(struct world *w, void *body, unsigned newest)
+{
+    w->now_ms += 5 * 60 * 1000;
+    submit_begun(w, body, newest, 0);
+}
+
+static void test_the_requests_of_a_burst_are_forgotten_by_halves(void **state)
+{
+    enum {
+        COUNT = 16 * STEP
+    };
+    struct world *w = *state;
+    struct change_service_scale scale = {.stack = "a", .service = "b"};
+    init_cluster_at(w, LEVEL_KNOWN);
+    const int64_t first = w->index + 1;
+    submit_many(w, &scale, COUNT);
+    assert_true(is_known(w, 0));
+    age(w, &scale, COUNT - 1);
+    assert_false(is_known(w, COUNT / 2 - 1));
+    assert_true(is_known(w, COUNT / 2));
+    assert_int_equal(submit_begun(w, &scale, 0, first - 1).err.code, ERR_UNKNOWN);
+    for (int i = 0; i < 3; i++)
+        age(w, &scale, COUNT - 1);
+    assert_false(is_known(w, COUNT - 4096 - 1));
+    assert_true(is_known(w, COUNT - 4096));
+    /* The oldest that is known was applied at first + 12. */
+    assert_int_equal(submit_begun(w, &scale, COUNT - 4097, first + 11).err.code, ERR_UNKNOWN);
+    assert_int_equal(submit_begun(w, &scale, COUNT, first + 12).err.code, ERR_NOTFOUND);
+}
+
+static void test_older_releases_keep_the_requests_of_a_burst(void **state)
+{
+    struct world *w = *state;
+    struct change_service_scale scale = {.stack = "a", .service = "b"};
+    init_cluster_at(w, 11);
+    const int64_t before = w->index;
+    submit_many(w, &scale, 8 * STEP);
+    age(w, &scale, 8 * STEP - 1);
+    assert_true(is_known(w, 0));
+    assert_int_equal(submit_begun(w, &scale, 8 * STEP, before).err.code, ERR_NOTFOUND);
+}
+
+static void test_the_oldest_request_is_forgotten(void **state)
+{
+    struct world *w = *state;
+    enum {
+        KEPT = 65536
+    };
+    init_cluster(w);
+    int64_t first = w->index + 1;
+    struct change_service_scale scale = {.stack = "a", .service = "b"};
+    struct change change = {.kind = CHANGE_SERVICE_SCALE, .has_request_id = true, .body = &scale};
+    struct buf encoded[2] = {0};
+    submit_many(w, &scale, KEPT + STEP);
     struct change_result result;
     unsigned char id[REQUEST_ID_BYTES] = {0};
     unsigned n = STEP - 1;
@@ -524,6 +590,8 @@ int main(void)
         TEST(test_a_database_that_is_no_state_is_refused),
         TEST(test_a_repeated_request_gets_its_first_result),
         TEST(test_the_oldest_request_is_forgotten),
+        TEST(test_the_requests_of_a_burst_are_forgotten_by_halves),
+        TEST(test_older_releases_keep_the_requests_of_a_burst),
         TEST(test_a_damaged_batch_changes_nothing),
         TEST(test_a_refused_change_leaves_the_others),
         TEST(test_a_change_that_is_refused_after_it_wrote_leaves_no_trace),
