@@ -101,6 +101,11 @@ bench-page: deps-test
 	$(MAKE) all
 	tests/bench/ui.sh
 
+.PHONY: bench-growth
+bench-growth: deps
+	$(MAKE) all
+	tests/bench/growth.sh
+
 .PHONY: bench-usage
 bench-usage: deps-test
 	$(MAKE) all

@@ -169,6 +169,13 @@ int netaddresses_read(struct netlink *nl, struct netaddresses *ret, struct err *
     return 0;
 }
 
+int netaddresses_query(struct netaddresses *ret, struct err *err)
+{
+    cleanup_netlink struct netlink *nl = NULL;
+    const int rc = netlink_open(NETLINK_ROUTE, &nl, err);
+    return rc < 0 ? rc : netaddresses_read(nl, ret, err);
+}
+
 void netaddresses_release(struct netaddresses *addresses)
 {
     free(addresses->list);

@@ -65,6 +65,9 @@ void netdevs_release(struct netdevs *devs);
 const struct netdev *netdevs_by_name(const struct netdevs *devs, const char *name);
 const struct netdev *netdevs_by_index(const struct netdevs *devs, uint32_t index);
 
+/* Read all addresses through a socket of its own. Release them with netaddresses_release(). */
+int netaddresses_query(struct netaddresses *ret, struct err *err);
+
 /* Read all addresses. Release with netaddresses_release. */
 int netaddresses_read(struct netlink *nl, struct netaddresses *ret, struct err *err);
 void netaddresses_release(struct netaddresses *addresses);

@@ -19,12 +19,14 @@
 #include "runtime/net/netport.h"
 #include "runtime/net/netroute.h"
 #include "runtime/net/netrule.h"
+#include "runtime/net/netwatch.h"
 #include "runtime/net/sysctl.h"
 #include "runtime/net/wireguard/wireguard.h"
 
 #include <arpa/inet.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -66,6 +68,7 @@ struct apply {
     struct netplan plan;
     struct netlink *route, *filter;
     struct netdevs devs;
+    int watch_fd; /* readable once the kernel has changed since @devs was read; negative: none */
     struct netaddresses addresses;
     uint32_t mtu;    /* of containers and of the tunnel device */
     bool *connected; /* by endpoint */
@@ -81,10 +84,16 @@ static void note(struct apply *apply, const struct err *err)
         apply->problem = *err;
 }
 
-static int read_devs(struct netlink *nl, struct netdevs *devs, struct err *err)
+/* With hundreds of containers, reading the links is most of a pass, and few passes change any. */
+static int read_devs(struct apply *apply, struct err *err)
 {
-    netdevs_release(devs);
-    return netdevs_read(nl, devs, err);
+    struct pollfd watch = {.fd = apply->watch_fd, .events = POLLIN};
+    if (apply->devs.n > 0 && watch.fd >= 0 && poll(&watch, 1, 0) == 0)
+        return 0;
+    if (apply->devs.n > 0 && watch.fd >= 0)
+        netwatch_read(watch.fd);
+    netdevs_release(&apply->devs);
+    return netdevs_read(apply->route, &apply->devs, err);
 }
 
 /* A client that has closed its half of a connection may wait for the answer. What is translated is
@@ -240,7 +249,7 @@ static int ensure_tunnel(struct apply *apply, struct err *err)
     if (rc == 0 && apply->plan.six && apply->plan.tunnelled)
         rc = netdev_allow_ipv6(NETNAME_TUNNEL, err);
     if (rc == 0)
-        rc = read_devs(apply->route, &apply->devs, err);
+        rc = read_devs(apply, err);
     return rc;
 }
 
@@ -413,7 +422,7 @@ static void sync_routes(struct apply *apply)
 {
     struct netplan *plan = &apply->plan;
     struct err err;
-    if (read_devs(apply->route, &apply->devs, &err) < 0) {
+    if (read_devs(apply, &err) < 0) {
         note(apply, &err);
         return;
     }
@@ -475,7 +484,7 @@ static int begin(struct apply *apply, const struct network_state *state,
         rc = netlink_open(NETLINK_NETFILTER, &apply->memory->filter, err);
     apply->filter = apply->memory->filter;
     if (rc == 0)
-        rc = read_devs(apply->route, &apply->devs, err);
+        rc = read_devs(apply, err);
     if (rc == 0)
         rc = netaddresses_read(apply->route, &apply->addresses, err);
     if (rc < 0)
@@ -597,7 +606,8 @@ uint32_t network_mtu(const struct network_memory *memory)
 int network_apply_each(struct network_memory *memory, const struct network_state *state,
                        bool *ret_connected, struct err *err)
 {
-    struct apply apply = {.connected = ret_connected, .memory = memory};
+    cleanup_close int watch_fd = netwatch_open(NETLINK_ROUTE, &(struct err){0});
+    struct apply apply = {.connected = ret_connected, .memory = memory, .watch_fd = watch_fd};
     const struct netdev *link = NULL;
     memset(ret_connected, 0, state->endpoints_n * sizeof(*ret_connected));
     if (begin(&apply, state, &link, &apply.problem) == 0) {

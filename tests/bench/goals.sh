@@ -4,7 +4,7 @@
 # Runs the benchmarks that have goals, one after the other, and prints each result beside its goal. Their own tables go to
 # build/bench/NAME.log. Without Nomad (see nomad.sh) or dockerd, the rows that compare with them stay empty.
 #
-#   goals.sh [NAME...]    only these of: network transfer proxies nomad swarm sleep stalls. The table has the earlier results of the rest.
+#   goals.sh [NAME...]    only these of: network transfer proxies nomad swarm sleep stalls growth. The table has the earlier results of the rest.
 # shellcheck source=tests/bench/lib.sh
 . "$(dirname "$0")/lib.sh"
 out=$top/build/bench
@@ -16,6 +16,7 @@ run() {
     nomad) ! command -v "${NOMAD:-nomad}" || ./nomad.sh ;;
     swarm) [ ! -x /usr/sbin/dockerd ] || BENCH_SECONDS=30 ./swarm.sh idle ;;
     sleep) BENCH_SECONDS=10 ./sleep_density.sh ;;
+    growth) ./growth.sh ;;
     stalls) BENCH_ROUNDS=${BENCH_ROUNDS:-7} ./bench.sh --stalls ;;
     *) echo "no such benchmark" && false ;;
     esac
@@ -43,6 +44,7 @@ POSTs through the ingress, against Traefik|proxies:wherry_post|proxies:traefik_p
 POSTs through the ingress, against Caddy|proxies:wherry_post|proxies:caddy_post|>= 1.2
 GETs through the ingress, against Traefik|proxies:wherry_get|proxies:traefik_get|>= 2
 GETs through the ingress, against Caddy|proxies:wherry_get|proxies:caddy_get|>= 2
+Deploying the 1,000th site, against the first|growth:last_deploy|growth:first_deploy|<= 1.5
 Deploy 30 replicas: times faster than Nomad|versus-nomad:deploy|versus-wherry:deploy|>= 5
 Update them: times faster than Nomad|versus-nomad:update|versus-wherry:update|>= 5
 Idle node: times less proportional memory than the better peer|versus-nomad:idle_pss,swarm:idle_pss|versus-wherry:idle_pss|>= 15
@@ -53,7 +55,7 @@ ROWS
 }
 
 status=0
-[ $# -gt 0 ] || { rm -f "$out"/*.samples; set -- network transfer proxies nomad swarm sleep stalls; }
+[ $# -gt 0 ] || { rm -f "$out"/*.samples; set -- network transfer proxies nomad swarm sleep stalls growth; }
 for name; do
     say "$name"
     run "$name" >"$out/$name.log" 2>&1 || { status=1; tail -5 "$out/$name.log" >&2; }

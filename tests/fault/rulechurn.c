@@ -55,10 +55,11 @@ static void make(struct network_state *state, unsigned seed, unsigned n)
                                     .peers = peers,
                                     .services = services,
                                     .publishes = publishes};
-    /* Now and then another network: the sets that are not loose change too. */
+    /* Now and then another network, or one of another size: the sets of ranges change too. */
     state->networks_n = 1 + n / 7 % NETWORKS;
     for (uint32_t i = 0; i < NETWORKS; i++)
-        networks[i] = (struct network_prefix){number(pool + (i << 16)), NETIP_4_BITS + 16};
+        networks[i] = (struct network_prefix){number(pool + (i << 16)),
+                                              (uint8_t)(NETIP_4_BITS + 16 + (n + i) / 5 % 2)};
     state->peers_n = 1 + n / 3 % 2;
     for (uint32_t i = 0; i < 2; i++)
         peers[i] =

@@ -34,7 +34,7 @@ out=$(in_one "$churn" "$seed" 0 200 2>&1)
 is "200 states, each what the kernel has" "$?" 0
 echo "     ($out)"
 told=$(sed -n 's/.* \([0-9]*\) of them.*/\1/p' <<<"$out")
-is "most by their difference" "$([ "${told:-0}" -gt 100 ] && echo yes)" yes
+is "all by their difference, but for the 12 with another fixed part" "$told" 188
 afresh 199
 is "the last is what a machine has that begins with it" "$(content $one)" "$(content $two)"
 

@@ -6,6 +6,7 @@
 #include "node/network/ingress/haproxy_sync.h"
 
 #include "base/base.h"
+#include "base/fs/file.h"
 #include "cluster/pki/seal.h"
 
 #include <unistd.h>
@@ -57,9 +58,11 @@ int haproxy_sync_certificates(const struct runtime *rt, const struct haproxy_cer
         char mark[HAPROXY_MARK]; /* a host name can be too long for a file's */
         haproxy_config_mark(wanted[i].host, strlen(wanted[i].host), mark);
         cleanup_free char *file = str_printf("%s.pem", mark);
-        bool is_listed = strstr(listed.data, file) != NULL;
-        bool has = haproxy_read(rt, file, &old);
-        if (wanted[i].pem.len > 0 && !(is_listed && str_equal(old.data, wanted[i].pem.data))) {
+        cleanup_free char *path = haproxy_path(rt, file);
+        const bool is_given = wanted[i].pem.len > 0;
+        bool is_listed = is_given && strstr(listed.data, file) != NULL;
+        bool has = is_given ? haproxy_read(rt, file, &old) : file_exists(path);
+        if (is_given && !(is_listed && str_equal(old.data, wanted[i].pem.data))) {
             if (send_one(rt, file, &wanted[i], is_listed, err) == 0)
                 has = true;
             else

@@ -21,6 +21,13 @@ struct present {
     bool wanted;
 };
 
+static int compare_present(const void *left, const void *right)
+{
+    const struct present *a = left, *b = right;
+    return strcmp(a->backend, b->backend) ?: strcmp(a->name, b->name);
+}
+
+/* The list is sorted by compare_present(). */
 static size_t read_present(char *text, struct present **ret)
 {
     enum {
@@ -45,6 +52,8 @@ static size_t read_present(char *text, struct present **ret)
                                               .wanted = str_equal(f[NAME], HAPROXY_RELAY) ||
                                                         str_equal(f[NAME], HAPROXY_RELAY_REFUSAL)};
     }
+    if (n > 0)
+        qsort(*ret, n, sizeof(**ret), compare_present);
     return n;
 }
 
@@ -79,13 +88,11 @@ static int enable_route(const struct runtime *rt, char kind, size_t number,
     cleanup_free struct haproxy_server *servers = haproxy_config_servers(route, &n);
     cleanup_free char *backend = str_printf("%c%zu", kind, number);
     for (size_t i = 0; i < n; i++) {
-        struct present *is = NULL;
+        const struct present key = {.backend = backend, .name = servers[i].name};
+        struct present *is =
+            present_n ? bsearch(&key, present, present_n, sizeof(key), compare_present) : NULL;
         if (!weighted)
             servers[i].weight = 0;
-        for (size_t k = 0; k < present_n && !is; k++)
-            if (str_equal(present[k].backend, backend) &&
-                strcmp(present[k].name, servers[i].name) == 0)
-                is = &present[k];
         if (is)
             is->wanted = true;
         if (rv == 0)

@@ -28,6 +28,15 @@ enum {
     UPDATE_CHECK_MS = 60000,
 };
 
+/* Which certificate each host got in one sync, sorted by host as the routes are. */
+struct served {
+    struct served_host {
+        char *host;
+        int64_t id, modified_index; /* of the certificate's row */
+    } * hosts;
+    size_t hosts_n;
+};
+
 struct ingress {
     struct daemon *daemon;
     struct controller *controller;
@@ -37,6 +46,7 @@ struct ingress {
     struct buf challenges; /* lines "HOST THUMBPRINT" */
     bool in_use;           /* there are routes, or a HAProxy to end */
     bool sites_due;        /* certificates are to be read again */
+    struct served served;  /* what the running HAProxy is known to have */
     bool due, running;
     int64_t index;              /* of the state at the last sync */
     struct haproxy_usage usage; /* … and what it found */
@@ -55,6 +65,7 @@ struct ingress_job {
     struct haproxy_memory memory;
     struct haproxy_certificate *certificates; /* NULL: they stay as they are */
     size_t certificates_n;
+    struct served served;
     int64_t index;
     struct haproxy_usage usage;
     unsigned uid; /* of HAProxy, if it serves the web UI */
@@ -147,6 +158,29 @@ const char *ingress_update_problem(const struct ingress *ingress)
 
 /* --- one sync -------------------------------------------------------------------------------- */
 
+static void served_release(struct served *served)
+{
+    for (size_t i = 0; i < served->hosts_n; i++)
+        free(served->hosts[i].host);
+    free(served->hosts);
+    *served = (struct served){0};
+}
+
+static int compare_host(const void *host, const void *entry)
+{
+    return strcmp(host, ((const struct served_host *)entry)->host);
+}
+
+static bool is_served(const struct served *served, const char *host, const struct certificate *row)
+{
+    const struct served_host *entry =
+        served->hosts_n > 0
+            ? bsearch(host, served->hosts, served->hosts_n, sizeof(*entry), compare_host)
+            : NULL;
+    return entry && entry->id == row->id && entry->modified_index == row->modified_index;
+}
+
+/* Only the keys of certificates that HAProxy lacks are decrypted. */
 static void read_sites(struct ingress *ingress, struct ingress_job *job)
 {
     buf_reset(&ingress->challenges);
@@ -163,7 +197,13 @@ static void read_sites(struct ingress *ingress, struct ingress_job *job)
             *str_or_empty(own.thumbprint))
             buf_printf(&ingress->challenges, "%s %s\n", spec->host, own.thumbprint);
         sites_served(ingress->daemon, spec, &row);
-        if (*str_or_empty(row.chain) && sites_pem(ingress->daemon, &row, &to->pem, &job->err) < 0)
+        if (!*str_or_empty(row.chain))
+            continue;
+        if (is_served(&ingress->served, spec->host, &row) ||
+            sites_pem(ingress->daemon, &row, &to->pem, &job->err) == 0)
+            LIST_ADD(job->served.hosts) =
+                (struct served_host){str_copy(spec->host), row.id, row.modified_index};
+        else
             seal_wipe(&to->pem);
     }
 }
@@ -207,9 +247,26 @@ static void tell_ui(struct ingress *ingress, struct ingress_job *job)
         job->err = err;
 }
 
+/* A new process reads the certificates from files, which may have been lost. */
+static void note_served(struct ingress *ingress, struct ingress_job *job)
+{
+    const bool is_unknown = job->err.code != 0 || job->memory.pid != ingress->memory.pid;
+    if (!is_unknown && !job->certificates)
+        return;
+    const bool had_any = ingress->served.hosts_n > 0;
+    served_release(&ingress->served);
+    if (!is_unknown || (!had_any && job->err.code == 0)) {
+        ingress->served = job->served;
+        job->served = (struct served){0};
+    } else if (had_any && job->routes.n > 0) {
+        ingress->sites_due = ingress->due = true;
+    }
+}
+
 static void note_result(struct ingress *ingress, struct ingress_job *job)
 {
     tell_ui(ingress, job);
+    note_served(ingress, job);
     if (job->err.code != 0 && strcmp(job->err.msg, ingress->problem.msg) != 0)
         log_warn("ingress", "%s", job->err.msg);
     else if (job->err.code == 0 && ingress->problem.code != 0)
@@ -237,6 +294,7 @@ static void done(void *arg)
     for (size_t i = 0; i < job->certificates_n; i++)
         seal_wipe(&job->certificates[i].pem);
     free(job->certificates);
+    served_release(&job->served);
     haproxy_usage_release(&job->usage);
     routes_release(&job->routes);
     free(job);
@@ -303,6 +361,7 @@ static void release(void *self)
     unwatch(ingress);
     haproxy_usage_release(&ingress->usage);
     buf_release(&ingress->challenges);
+    served_release(&ingress->served);
     free(ingress);
 }
 

@@ -21,6 +21,7 @@
 #include "runtime/container/oci/oci.h"
 #include "runtime/net/claims.h"
 #include "runtime/net/listeners.h"
+#include "runtime/net/netdev.h"
 #include "store/network/network_gateway.h"
 #include "store/network/service_names.h"
 #include "store/network/task_network.h"
@@ -30,7 +31,6 @@
 #include "store/task/task_serving.h"
 
 #include <arpa/inet.h>
-#include <ifaddrs.h>
 
 enum {
     VXLAN_PORT = CLAIM_VXLAN_PORT,
@@ -1057,31 +1057,23 @@ void netstate_leave_held_ports(struct netstate *net)
     free(list);
 }
 
-static bool is_assigned(const struct ifaddrs *all, const struct in6_addr *address)
+static bool is_assigned(const struct netaddresses *all, const struct in6_addr *address)
 {
-    for (const struct ifaddrs *a = all; a; a = a->ifa_next) {
-        const int family = a->ifa_addr ? a->ifa_addr->sa_family : AF_UNSPEC;
-        const void *at = a->ifa_addr;
-        struct in6_addr own = in6addr_any;
-        if (family == AF_INET)
-            own = netip_from4(((const struct sockaddr_in *)at)->sin_addr);
-        else if (family == AF_INET6)
-            own = ((const struct sockaddr_in6 *)at)->sin6_addr;
-        if (netip_equal(&own, address))
+    for (size_t i = 0; i < all->n; i++)
+        if (netip_equal(&all->list[i].address, address))
             return true;
-    }
     return false;
 }
 
 void netstate_leave_held_gateways(struct netstate *net)
 {
-    struct ifaddrs *all;
+    cleanup_netaddresses struct netaddresses all = {0};
+    struct err err;
     size_t kept = 0;
-    if (net->state.gateways_n == 0 || getifaddrs(&all) < 0)
+    if (net->state.gateways_n == 0 || netaddresses_query(&all, &err) < 0)
         return;
     for (size_t i = 0; i < net->state.gateways_n; i++)
-        if (!is_assigned(all, &net->gateways[i]))
+        if (!is_assigned(&all, &net->gateways[i]))
             net->gateways[kept++] = net->gateways[i];
     net->state.gateways_n = kept;
-    freeifaddrs(all);
 }

@@ -148,6 +148,7 @@ void nft_set_data(struct nft_set *set, uint32_t type, uint32_t len)
 void nft_set_ranges(struct nft_set *set)
 {
     set->flags |= NFT_SET_INTERVAL | NFT_SET_CONCAT;
+    set->loose = true;
 }
 
 void nft_set_intervals(struct nft_set *set)
@@ -201,21 +202,25 @@ static bool next_key(unsigned char *key, size_t len)
 
 void nft_set_add(struct nft_set *set, const void *key, const void *end_key, const void *data)
 {
+    if (set->flags & NFT_SET_CONCAT) {
+        check(end_key && !data);
+        keep_element(set, key, end_key, set->key_len);
+        return;
+    }
     if (set->loose) {
         check(!end_key);
         keep_element(set, key, data, set->data_len);
         return;
     }
     struct nftnl_set_elem *element = add_element(set, key);
-    if (end_key && !(set->flags & NFT_SET_CONCAT)) {
+    if (end_key) {
         unsigned char behind[NFT_KEY_MAX];
         memcpy(behind, end_key, set->key_len);
         if (!next_key(behind, set->key_len))
             return; /* it ends with the last key there is */
         nftnl_set_elem_set_u32(add_element(set, behind), NFTNL_SET_ELEM_FLAGS,
                                NFT_SET_ELEM_INTERVAL_END);
-    } else if (end_key)
-        nftnl_set_elem_set(element, NFTNL_SET_ELEM_KEY_END, end_key, set->key_len);
+    }
     if (data)
         nftnl_set_elem_set(element, NFTNL_SET_ELEM_DATA, data, set->data_len);
 }
@@ -288,7 +293,8 @@ void nft_set_end(struct nft_batch *b, struct nft_set *set)
         *add_part(b) = set->loose_parts[i];
     }
     b->sets[b->sets_n++] =
-        (struct nft_named){set->name, set->key_len, set->data_type, set->data_len, set->loose};
+        (struct nft_named){set->name,     set->key_len, set->data_type,
+                           set->data_len, set->loose,   set->flags & NFT_SET_CONCAT};
     b->elements_n += set->elements;
     free(set->loose_parts);
     free(set->parts);

@@ -60,6 +60,7 @@ struct nft_named {
     const char *name;
     uint32_t key_len, data_type, data_len;
     bool loose;
+    bool has_ranges; /* the data of its parts is where their ranges end */
 };
 
 /* A loose chain (NFT_PART_CHAIN), or an element of the named set of that number. */
@@ -121,7 +122,8 @@ void nft_set_data(struct nft_set *set, uint32_t type, uint32_t len);
 /* Its elements are loose. */
 void nft_set_loose(struct nft_set *set);
 
-/* The keys are ranges over two fields of half the bytes each. */
+/* The keys are ranges over two fields of half the bytes each. The elements are loose, because the
+ * kernel rewrites all of such a set for each one that it deletes. */
 void nft_set_ranges(struct nft_set *set);
 
 /* The keys are ranges of one field in network byte order. */

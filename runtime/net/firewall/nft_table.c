@@ -39,6 +39,8 @@ static void put_element(struct nftnl_set *set, const struct nft_named *named,
     struct nftnl_set_elem *element = nftnl_set_elem_alloc();
     check(element);
     nftnl_set_elem_set(element, NFTNL_SET_ELEM_KEY, part->key, named->key_len);
+    if (named->has_ranges)
+        nftnl_set_elem_set(element, NFTNL_SET_ELEM_KEY_END, part->data, named->key_len);
     if (named->data_type == NFT_DATA_VERDICT && !remove) {
         nftnl_set_elem_set_u32(element, NFTNL_SET_ELEM_VERDICT, (uint32_t)NFT_GOTO);
         nftnl_set_elem_set_str(element, NFTNL_SET_ELEM_CHAIN, part->data);

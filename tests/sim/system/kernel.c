@@ -21,6 +21,7 @@
 #include "runtime/net/host_address.h"
 #include "runtime/net/host_survey.h"
 #include "runtime/net/listeners.h"
+#include "runtime/net/netdev.h"
 #include "runtime/net/netns.h"
 #include "runtime/net/netwatch.h"
 #include "runtime/net/network.h"
@@ -193,6 +194,13 @@ int network_apply_each(struct network_memory *memory, const struct network_state
 int getifaddrs(struct ifaddrs **ret)
 {
     *ret = NULL;
+    return 0;
+}
+
+int netaddresses_query(struct netaddresses *ret, struct err *err)
+{
+    (void)err;
+    *ret = (struct netaddresses){0};
     return 0;
 }
 
