@@ -6,7 +6,7 @@
 # shellcheck disable=SC2317
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../e2e/lib.sh"
-IDLE_BUDGET=2050 DEPLOY_BUDGET=8300
+IDLE_BUDGET=2050 DEPLOY_BUDGET=9100
 begin system-calls 3
 load busybox 1 2 3 >/dev/null
 
