@@ -107,7 +107,8 @@ int file_write_fast(const char *path, const void *data, size_t len, mode_t mode,
 int file_mkdirs(const char *path, mode_t mode, struct err *err)
 {
     cleanup_free char *copy = str_copy(path);
-    for (char *p = copy + 1; *p; p++) {
+    const bool is_there = mkdir(copy, mode) == 0 || errno == EEXIST; /* mostly, its parent is */
+    for (char *p = copy + 1; !is_there && *p; p++) {
         if (*p != '/')
             continue;
         *p = '\0';
@@ -115,7 +116,7 @@ int file_mkdirs(const char *path, mode_t mode, struct err *err)
             return err_errno(err, errno, "create directory %s", copy);
         *p = '/';
     }
-    if (mkdir(copy, mode) < 0 && errno != EEXIST)
+    if (!is_there && mkdir(copy, mode) < 0 && errno != EEXIST)
         return err_errno(err, errno, "create directory %s", copy);
     struct stat st;
     if (stat(copy, &st) < 0 || !S_ISDIR(st.st_mode))
