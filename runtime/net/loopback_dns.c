@@ -30,7 +30,7 @@ static void assemble_redirect(struct ebpf_code *c, bool answers, const uint8_t m
         ebpf_load(c, BPF_H, R0, STACK, AT_SLOT);
         ebpf_jump_imm(c, BPF_JNE, R0, htons(NS_DEFAULTPORT), LABEL_PASS);
     }
-    for (int i = 0; i < NETNAME_MAC; i++) {
+    for (int i = 0; i < (int)NETNAME_MAC; i++) {
         ebpf_alu_imm(c, BPF_MOV, R0, mac[i]);
         ebpf_store(c, BPF_B, STACK, AT_SLOT + i, R0);
     }
