@@ -90,10 +90,10 @@ all: $(if $(CROSS),static,$(addprefix $(if $(filter release,$(MODE)),,$(O)/bin/)
 wherry wherry-shim wherry-image wherry-vm: %: $(O)/bin/%
 	cp $< $@
 
-$(O)/bin/wherry: $(call obj,$(LIB_SRC) cli/main.c)
+$(O)/bin/wherry: $(call obj,$(LIB_SRC) cli/main.c) $(IDLE_ORDER)
 	@mkdir -p $(@D)
 	$(call say,LD $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) $(IDLE_ORDER:%=-T %) -o $@ $(filter %.o,$^) $(LIBS)
 
 $(O)/bin/wherry-image: $(call obj,$(FETCH) $(FETCH_SHARED))
 	@mkdir -p $(@D)

@@ -2,6 +2,9 @@
 
 .PHONY: bench bench-apply bench-runtime bench-peers bench-ingress bench-proxies bench-wear bench-state bench-members bench-swarm bench-scheduler bench-cluster bench-commit bench-snapshot bench-rules bench-network
 
+# Makes a script run the binaries that users get.
+SHIPPED = WHERRY_PROGRAMS=$(CURDIR)/build/optimized/bin WHERRY=$(CURDIR)/build/optimized/bin/wherry
+
 $(O)/tests/%_bench: $(O)/tests/%_bench.o $(TEST_LIB)
 	$(call say,LD $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) $(OWN_FIRST) -o $@ $< $(TEST_LIB) $(LIBS) $(FETCH_LIBS) -lcmocka
@@ -58,8 +61,8 @@ bench-swarm: deps
 # Debian has no Nomad: NOMAD=PATH names its binary.
 .PHONY: bench-nomad
 bench-nomad: deps
-	$(MAKE) all
-	tests/bench/nomad.sh
+	$(MAKE) optimized
+	$(SHIPPED) tests/bench/nomad.sh
 
 # wherry-cri beside containerd, below a real kubelet.
 .PHONY: bench-cri
@@ -101,10 +104,15 @@ bench-page: deps-test
 	$(MAKE) all
 	tests/bench/ui.sh
 
-.PHONY: bench-growth
+.PHONY: bench-growth idle-functions
 bench-growth: deps
-	$(MAKE) all
-	tests/bench/growth.sh
+	$(MAKE) optimized
+	$(SHIPPED) tests/bench/growth.sh
+
+idle-functions: deps
+	$(call install,valgrind)
+	$(MAKE) optimized
+	$(SHIPPED) tests/bench/idle_functions.sh
 
 .PHONY: bench-usage
 bench-usage: deps-test
@@ -125,7 +133,8 @@ bench-compile: deps
 bench-goals: deps-test
 	$(call install,iperf3 wrk socat docker.io containerd iptables)
 	$(MAKE) all $(O)/tests/bench/probe
-	tests/bench/goals.sh
+	$(MAKE) optimized
+	$(SHIPPED) tests/bench/goals.sh
 
 bench-scale: deps
 	$(MAKE) all $(O)/tests/bench/scale_bench

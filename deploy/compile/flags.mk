@@ -23,11 +23,13 @@ WERROR := $(shell [ "$$(gcc -dumpversion 2>&1 | cut -d. -f1)" -gt 14 ] 2>/dev/nu
 HARDENED_CFLAGS = -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIE
 HARDENED_LDFLAGS = -pie -Wl,-z,relro,-z,now
 SYMBOLS =
+IDLE_ORDER =
 SHIM_SYMBOLS = -g0 -s
 ifeq ($(MODE),optimized)
 SYMBOLS = -g '-ffile-prefix-map=$(CURDIR)=.'
 SHIM_SYMBOLS = $(SYMBOLS)
-MODE_CFLAGS = -O2 $(SYMBOLS) $(HARDENED_CFLAGS)
+MODE_CFLAGS = -O2 -ffunction-sections $(SYMBOLS) $(HARDENED_CFLAGS)
+IDLE_ORDER = $(O)/idle.ld
 MODE_LDFLAGS = $(HARDENED_LDFLAGS) -Wl,--build-id
 else ifeq ($(MODE),debug)
 MODE_CFLAGS = -O0 -g3

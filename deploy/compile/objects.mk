@@ -35,3 +35,10 @@ $(O)/build/groups/%.o: build/groups/%.c deploy/compile/flags.mk | $(CROSS)
 $(O)/%.o: %.c deploy/compile/flags.mk | $(CROSS)
 	$(call say,CC $<)
 	$(Q)mkdir -p $(@D) && $(CC) $(ALL_CFLAGS) -c -o $@ $<
+
+# The kernel maps code in windows of 64 KiB. Linking the functions that an idle daemon calls side by side saves it a fifth
+# of its resident memory. tests/bench/idle_functions.sh writes the list, and a line that is out of date does no harm.
+$(O)/idle.ld: deploy/compile/idle_functions
+	@mkdir -p $(@D)
+	$(Q){ echo 'SECTIONS { .text.idle : {'; sed -E 's|(.*)\.c (.*)|*/\1.o(.text.\2 .text.\2.*)|' $<; \
+	  echo '} } INSERT BEFORE .text;'; } >$@

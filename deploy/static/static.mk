@@ -45,9 +45,9 @@ $(SYSROOT): deploy/static/unpack.sh
 
 # The linker warns of functions that glibc would load libraries for; libc.c sees to them.
 link_static = $(Q)$(CC) $(LDFLAGS) -static-pie -Wl,-z,relro,-z,now,--gc-sections -L$(SYSROOT)/usr/lib/$(TRIPLET) \
-  -o $@ $(filter %.o,$^) -Wl,--start-group $(1) -Wl,--end-group >$@.log 2>&1 || { cat $@.log >&2; exit 1; }; rm $@.log
+  $(addprefix -T ,$(filter %.ld,$^)) -o $@ $(filter %.o,$^) -Wl,--start-group $(1) -Wl,--end-group >$@.log 2>&1 || { cat $@.log >&2; exit 1; }; rm $@.log
 
-$(STATIC)/wherry: $(call obj,$(LIB_SRC) cli/main.c deploy/static/libc.c) | $(SYSROOT)
+$(STATIC)/wherry: $(call obj,$(LIB_SRC) cli/main.c deploy/static/libc.c) $(IDLE_ORDER) | $(SYSROOT)
 	@mkdir -p $(@D)
 	$(call say,LD $@)
 	$(call link_static,$(STATIC_LIBS))

@@ -25,6 +25,8 @@ is_optimized() {
     grep -q ' -O[2s] ' "$work/units" && exits 1 grep -m1 -E 'build/groups/| -O[01g] (-[^O][^ ]* )*-std' "$work/units"
 }
 
+has_idle_code() { [ "$(size -A "$1" | awk '$1 == ".text.idle" {print $2}')" -gt 50000 ]; }
+
 for file in "$download"/*-dbgsym_*.deb; do unpack "$file" "$work/symbols"; done
 for file in "$download"/*-linux-*-symbols.tar.gz; do unpack "$file" "$debug"; done
 for file in "$download"/wherry{,-client,-vm,-cri}_*_"$arch".deb "$download"/*-linux-"$arch".tar.xz; do
@@ -34,6 +36,7 @@ for file in "$download"/wherry{,-client,-vm,-cri}_*_"$arch".deb "$download"/*-li
         test_case "$what: ${binary##*/} is stripped" lacks 'debug_info|symtab' readelf -SW "$binary"
         test_case "$what: its symbols give a source line" resolves_main "$binary"
         test_case "$what: it was optimized, file by file" is_optimized "$binary"
+        [ "${binary##*/}" != wherry ] || test_case "$what: the code of an idle daemon lies together" has_idle_code "$binary"
     done < <(find "$work/$what" -type f -name 'wherry*' -executable)
 done
 contained() { jq -r '.components[] | "\(.name) \(.version)"' "$download"/*.cdx.json; }
