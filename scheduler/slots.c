@@ -392,6 +392,15 @@ static bool blocks_new_writer(const struct slots *slots, const struct slot *slot
                WRITE_OTHER_SERVICE;
 }
 
+static bool holds_up_drain(const struct slots *slots, const struct slot *slot)
+{
+    const struct service *service = slots_service(slots);
+    return slot->node->availability == AVAILABLE_DRAIN && slot->node->status == NODE_UP &&
+           !spec_is_standalone(&service->spec) &&
+           companion_is_stranded(&slots->planner->lookup, slot->task) &&
+           !replace_must_finish(slots->planner, service, slot->task, REPLACE_MOVE);
+}
+
 /* Tell what state @slot is in, now that all tasks are sorted. */
 static void judge(struct slots *slots, struct slot *slot, const struct node *node)
 {
@@ -408,6 +417,8 @@ static void judge(struct slots *slots, struct slot *slot, const struct node *nod
         vacate(slots, slot,
                task->network_task ? "the task whose network it shares is stopping"
                                   : "the task whose namespace it shares is stopping");
+    } else if (holds_up_drain(slots, slot)) {
+        vacate(slots, slot, "its node is draining");
     } else if (writers_evict(&slots->planner->lookup, slots_service(slots), task, &answer)) {
         vacate(slots, slot, answer.cause);
     } else if (blocks_new_writer(slots, slot)) {

@@ -72,15 +72,24 @@ static int compare_id(const void *key, const void *element)
     return (id > task->id) - (id < task->id);
 }
 
+static const struct task *find_beside(const struct view *view, const struct task *task)
+{
+    const int64_t id = task_beside(task);
+    return id != 0 && view->tasks_n > 0
+               ? bsearch(&id, view->tasks, view->tasks_n, sizeof(*task), compare_id)
+               : NULL;
+}
+
 bool companion_stays(const struct lookup *lookup, const struct task *task)
 {
-    const struct view *view = lookup->view;
-    const int64_t id = task_beside(task);
-    if (id == 0)
-        return true;
-    const struct task *host =
-        view->tasks_n ? bsearch(&id, view->tasks, view->tasks_n, sizeof(*host), compare_id) : NULL;
-    return host && host->desired == DESIRED_RUN;
+    const struct task *host = find_beside(lookup->view, task);
+    return task_beside(task) == 0 || (host && host->desired == DESIRED_RUN);
+}
+
+bool companion_is_stranded(const struct lookup *lookup, const struct task *task)
+{
+    const struct task *host = find_beside(lookup->view, task);
+    return host && task_is_terminal(host->state) && !task_is_terminal(task->state);
 }
 
 static bool is_needed_by(const struct service *companion, const struct service *host)

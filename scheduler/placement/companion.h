@@ -48,6 +48,10 @@ bool companion_yields(const struct planner *planner, const struct service *servi
 /* True when @task may stay beside the task it is with. One that is with none always may. */
 bool companion_stays(const struct lookup *lookup, const struct task *task);
 
+/* Return true if @task goes on beside a host that has exited for good. No drain moves that host, so
+ * nothing would take @task off its node. */
+bool companion_is_stranded(const struct lookup *lookup, const struct task *task);
+
 /* True when @task is beside a host that a newer one is about to replace, and the newer one gets a
  * companion of its own meanwhile: it may need that to become healthy. Not so where the two
  * companions would write to the same data, unless their service starts first anyway, or where they

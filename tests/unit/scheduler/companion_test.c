@@ -285,6 +285,24 @@ static void a_host_that_has_exited_keeps_its_row_while_its_network_is_used(void 
     world_free(w);
 }
 
+static void a_drain_stops_it_beside_a_host_that_has_exited_for_good(void **state)
+{
+    (void)state;
+    for (int has_failed = 0; has_failed <= 1; has_failed++) {
+        struct world *w = world_of(2, 1);
+        struct task *host = running(w, &w->services[0], 1);
+        const int64_t node = host->node_id;
+        host->state = has_failed ? TASK_FAILED : TASK_COMPLETE;
+        world_settle(w);
+        assert_int_equal(count_on(w, &w->services[1], node), 1);
+        w->nodes[node - 1].availability = AVAILABLE_DRAIN;
+        world_settle(w);
+        assert_int_equal(count_on(w, &w->services[1], node), 0);
+        assert_waits(w, &w->services[1], 1, "waits for app.vpn.1, whose network it shares, to run");
+        world_free(w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -302,6 +320,7 @@ int main(void)
         cmocka_unit_test(one_that_shares_no_more_is_replaced_in_its_turn),
         cmocka_unit_test(a_global_one_is_beside_its_node_s),
         cmocka_unit_test(a_host_that_has_exited_keeps_its_row_while_its_network_is_used),
+        cmocka_unit_test(a_drain_stops_it_beside_a_host_that_has_exited_for_good),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
