@@ -148,10 +148,11 @@ static int bootstrap(struct consensus *c, const struct log_content *found, struc
         return err->code;
     }
     /* libraft stores the term and then the first entry, and refuses a second bootstrap after a
-     * crash between them. A recovery writes the same entry. */
+     * crash between them, so take the term back. A recovery would give the entry term 0 in 0.22. */
     const bool lacks_entry = found->term == 1 && found->last_index == 0;
-    int rv = lacks_entry ? raft_recover(&c->raft, &configuration)
-                         : raft_bootstrap(&c->raft, &configuration);
+    int rv = lacks_entry ? c->inner.set_term(&c->io, 0) : 0;
+    if (rv == 0)
+        rv = raft_bootstrap(&c->raft, &configuration);
     raft_configuration_close(&configuration);
     if (rv == 0)
         promise_bootstrapped(c);
