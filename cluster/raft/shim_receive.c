@@ -203,9 +203,10 @@ static void check_result(struct consensus *c, struct raft_message *m)
     bool stale = p->rejected > peer->large_prev && pace_slack(c, m->server_id) > 0;
     if (p->rejected ? !stale : p->last_log_index >= peer->large_end)
         peer->large_end = 0;
-    /* While it writes a snapshot it refuses every heartbeat. */
-    if (p->rejected == peer->snapshot_index ||
-        (!p->rejected && p->last_log_index >= peer->snapshot_index))
+    /* While it writes a snapshot it refuses every heartbeat. Those of 0.22 name the snapshot's
+     * index and overtake it, so there a refusal does not mean that the snapshot is lost. */
+    if (p->rejected ? p->rejected == peer->snapshot_index && !LIBRAFT_IGNORES_FAILURES
+                    : p->last_log_index >= peer->snapshot_index)
         peer->snapshot_index = 0;
     if (p->rejected)
         return;
