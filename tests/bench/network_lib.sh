@@ -61,7 +61,7 @@ routes_up() {
 
 # The measurements. Each takes a sample and leaves it in $measured, which is empty if it failed.
 mbits() { # mbits KEY NETNS ADDRESS
-    measured=$(in_ns "$2" taskset -c 0 iperf3 -c "$3" -p 5201 -t "$length" -J 2>/dev/null |
+    measured=$(in_ns "$2" taskset -c 0 iperf3 -c "$3" --connect-timeout 5000 -p 5201 -t "$length" -J 2>/dev/null |
         jq '(.end.sum_received.bits_per_second // empty) / 1e6 | floor')
     [ -z "$measured" ] || sample "$1" "$measured"
 }

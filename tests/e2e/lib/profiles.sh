@@ -15,7 +15,7 @@
 #
 # Only network/profiles.sh calls the last five, so a profile with NAME_install is not for LAB_PROFILES.
 
-[[ $0 != *bench/* ]] || LAB_PROFILES=${LAB_PROFILES-} # benchmarks measure Wherry and its peers alone
+[[ $(realpath -- "$0") != */tests/bench/* ]] || LAB_PROFILES=${LAB_PROFILES-} # benchmarks measure Wherry and its peers alone
 LAB_PROFILES=${LAB_PROFILES-systemd docker tailscale}
 profiles_dir=$top/tests/e2e/lib/profiles
 
