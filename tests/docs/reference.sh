@@ -38,7 +38,8 @@ render() {
         read -ra words <<<"${BASH_REMATCH[1]}"
         section "${words[@]}" || return 1
     done <"$1" | awk -F' \\| ' '
-        NR == FNR { if (/^\| `/ && !/\| \|$/) description[$1] = $NF; next }
+        NR == FNR && /^<!-- (generated:|end) / { generated = /generated/ }
+        NR == FNR { if (generated && /^\| `/ && !/\| \|$/) description[$1] = $NF; next }
         /^\| `.*\| \|$/ && $1 in description { sub(/\|$/, ""); $0 = $0 description[$1] }
         { print }' "$1" -
 }
