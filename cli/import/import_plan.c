@@ -375,7 +375,8 @@ static int check_other_nodes(struct import *im, const char *stack, const char *s
     return 0;
 }
 
-static bool is_unhealthy(const struct import *im, const struct compose_service *service)
+__attribute__((nonnull)) static bool is_unhealthy(const struct import *im,
+                                                  const struct compose_service *service)
 {
     json_t *container;
     JSON_EACH (container, im->docker.containers)

@@ -22,13 +22,13 @@ static void change_all(struct local_mounts *b, const struct source *root)
 /* Takes over @message. If @lines is not NULL, it is shown among those. */
 static void add_danger(struct local_mounts *b, struct buf *lines, int reason, char *message)
 {
-    if (lines)
-        buf_printf(lines, "%s\n", message);
     LIST_ADD(b->project->read.findings) =
         (struct deploy_finding){.level = DEPLOY_DANGEROUS,
                                 .reason = str_copy(reason_name(reason)),
                                 .object = str_copy(b->project->name),
                                 .message = message};
+    if (lines)
+        buf_printf(lines, "%s\n", message);
 }
 
 static void list_paths(struct local_mounts *b, const struct files_paths *paths)
