@@ -143,4 +143,12 @@ w 1 rm app >/dev/null
 test_case "events tell a task's life" has_actions \
     "create start extract-to-dir archive-path archive-path archive-path export kill die stop destroy" -f label=com.docker.swarm.service.name=app_box
 test_case "events tell each run" has_actions "create extract-to-dir start die start die destroy" -f container=job
+
+keeps_the_newest() {
+    local i
+    d run -d --name many --pull never demo/busybox:1 sleep 1000 && d exec many true || return 1
+    for i in $(seq 600); do api /containers/many/exec -f --json '{"Cmd": ["n'"$i"'"]}' -o /dev/null || return 1; done
+    diff <(seq -f 'exec_create: n%g' 345 600) <(d events --since 1 --until $(($(date +%s) + 1)) --format '{{.Action}}' | sed 's/ *$//')
+}
+test_case "the last 256 of many events are kept" keeps_the_newest
 finish

@@ -15,12 +15,13 @@ enum {
 
 /* The state of a fork. */
 struct journal {
-    struct entry {
-        char *stack;
-        char *event;        /* as text, which takes a sixth of the memory */
-    } entries[JOURNAL_MAX]; /* a ring */
-    size_t first;           /* the oldest that is kept */
-    size_t count;           /* of all so far */
+    /* Each event is two strings: its stack, and its JSON. They share one block, because many small
+     * ones that live this long would each keep a page of the heap resident. */
+    struct buf text;
+    size_t dropped;             /* bytes that have been cut from the front of @text */
+    size_t starts[JOURNAL_MAX]; /* a ring of offsets into @text, plus @dropped */
+    size_t first;               /* the oldest that is kept */
+    size_t count;               /* of all so far */
     json_t *known;
     int64_t used_ms, last_ns;
 };
@@ -33,19 +34,30 @@ struct reader {
     bool follows; /* it has set no end, as proxies do */
 };
 
+static const char *stack_at(const struct journal *j, size_t number)
+{
+    return j->text.data + (j->starts[number % JOURNAL_MAX] - j->dropped);
+}
+
 static void keep_newest(struct journal *j, size_t n)
 {
-    while (j->count - j->first > n) {
-        struct entry *e = &j->entries[j->first++ % JOURNAL_MAX];
-        free(steal(&e->stack));
-        free(steal(&e->event));
-    }
+    if (j->count - j->first <= n)
+        return;
+    j->first = j->count - n;
+    const size_t unused = (size_t)(stack_at(j, j->first) - j->text.data);
+    if (unused < j->text.len / 4)
+        return;
+    struct buf kept = BUF_INIT;
+    buf_append(&kept, j->text.data + unused, j->text.len - unused);
+    buf_release(&j->text);
+    j->text = kept;
+    j->dropped += unused;
 }
 
 static void release_journal(struct docker_request *fork)
 {
     struct journal *j = fork->state;
-    keep_newest(j, 0);
+    buf_release(&j->text);
     json_decref(j->known);
 }
 
@@ -106,11 +118,11 @@ static void send_news(struct docker_request *q)
     if (!j || r->next < j->first) /* it must know that it has missed some */
         return docker_request_abort(q);
     while (!r->full && r->next < j->count) {
-        const struct entry *e = &j->entries[r->next++ % JOURNAL_MAX];
-        json_auto_t *event = json_loads(str_or_empty(e->event), JSON_ALLOW_NUL, NULL);
+        const char *stack = stack_at(j, r->next++);
+        json_auto_t *event = json_loads(stack + strlen(stack) + 1, JSON_ALLOW_NUL, NULL);
         int64_t at_ns = docker_json_int(event, "timeNano");
         if (event && at_ns >= r->since_ns && at_ns <= r->until_ns &&
-            caller_sees(&q->caller, e->stack) && passes(r->filters, event))
+            caller_sees(&q->caller, stack) && passes(r->filters, event))
             r->full = !docker_request_write(q, json_incref(event));
     }
     if (!r->full && clock_wall_ms() > r->until_ns / 1000000)
@@ -148,15 +160,16 @@ void docker_event(const struct docker_request *q, const char *type, const char *
     j->last_ns = now_ns / 1000000 == j->last_ns / 1000000 ? j->last_ns + 1 : now_ns;
     keep_newest(j,
                 (docker_stream_next_of(q, NULL, release_reader) ? JOURNAL_MAX : HISTORY_MAX) - 1);
-    struct entry *e = &j->entries[j->count++ % JOURNAL_MAX];
-    e->stack = str_copy(str_or_empty(stack));
     /* Clients before release 25 need status, id and from. */
     json_auto_t *event = json_pack(
         "{ss ss ss ss ss sO ss sI sI}", "status", action, "id", docker_json_string(actor, "ID"),
         "from", docker_json_string(actor, "Attributes.image"), "Type", type, "Action", action,
         "Actor", actor, "scope", swarm ? "swarm" : "local", "time", j->last_ns / DOCKER_SECOND_NS,
         "timeNano", (json_int_t)j->last_ns);
-    e->event = json_dumps(event, JSON_COMPACT);
+    cleanup_free char *text = json_dumps(event, JSON_COMPACT);
+    j->starts[j->count++ % JOURNAL_MAX] = j->dropped + j->text.len;
+    buf_append(&j->text, str_or_empty(stack), strlen(str_or_empty(stack)) + 1);
+    buf_append(&j->text, str_or_empty(text), strlen(str_or_empty(text)) + 1);
     for (struct docker_request *reader = NULL;
          (reader = docker_stream_next_of(q, reader, release_reader));)
         wake(reader);
