@@ -196,6 +196,7 @@ static int start_box(const char *id, int64_t run, int64_t step, const struct con
     take_memory(b, memory);
     b->status = CONTAINER_RUNNING;
     b->started_ms = world->now_ms;
+    b->relief = NULL;
     b->stop_due_ms = b->finished_ms = b->cpu_ms = b->exit_code = b->signal = 0;
     b->rebooted = b->serves = b->paused = b->asleep = b->busy = false;
     b->fresh = world->boxes_changed = true;
@@ -281,7 +282,14 @@ int container_stop(struct runtime *rt, const char *id, int64_t due_ms, struct co
 {
     if (container_signal(rt, id, 0, err) < 0)
         return ERR_NOTFOUND;
-    box_here(id)->stop_due_ms = due_ms;
+    struct box *b = box_here(id);
+    for (const struct box *other = world->boxes; other < world->boxes + world->boxes_n; other++)
+        if (!b->stop_due_ms && other != b && *other->id && other->serves && !other->stop_due_ms &&
+            str_equal(other->does.service, b->does.service)) {
+            b->relief = other;
+            b->relief_run = other->run;
+        }
+    b->stop_due_ms = due_ms;
     *ret = (struct container_stop){.signal = "SIGTERM"};
     return 0;
 }

@@ -189,6 +189,9 @@ struct box {
     int64_t unready_run; /* the last one whose post_start hook has failed */
     int exit_code;
     int64_t started_ms, finished_ms, stop_due_ms, deadline_ms;
+    /* Another container of its service, which served when this one got its stop signal. */
+    const struct box *relief;
+    int64_t relief_run;
     struct behaviour does;
     struct box_mount mount;
     bool has_production_data; /* it mounts storage of one of the stacks of stacks.h */

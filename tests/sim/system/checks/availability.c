@@ -121,6 +121,8 @@ static void judge_stop(const struct box *b, struct permit_object who, int exit_c
     if (!b->serves || b->asleep_run == b->run || b->unready_run == b->run ||
         machine_is_in_shutdown(b->machine) || permit_find(PERMIT(ASKED_STOP), who))
         return;
+    if (b->relief && b->relief->lost_run == b->relief_run)
+        return; /* the signal came first, and then the power cut that ended the other task */
     if (violates(CHECK_UNASKED_STOP, is_left_available(b, who), permit_find(exceptions, who)))
         violation("stops-last-task-unasked", "%s of %s on n%d is stopped, and no other task serves",
                   b->id, b->does.service, b->machine + 1);
