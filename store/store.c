@@ -9,6 +9,7 @@
 struct store *store_new(void)
 {
     struct store *store = mem_alloc(1, sizeof(*store));
+    store->cache = row_cache_new();
     sql_open(&store->sql);
     reference_index_make(store);
     meta_save(&store->sql, &store->meta);
@@ -20,12 +21,14 @@ void store_free(struct store *store)
     if (!store)
         return;
     check(!store->aside);
+    row_cache_free(store);
     sql_close(&store->sql);
     free(store);
 }
 
 void store_rest(struct store *store)
 {
+    row_cache_clear(store);
     sql_rest(&store->sql);
 }
 

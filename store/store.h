@@ -10,7 +10,8 @@
  *
  *     store_new → (store_restore | store_apply)* , reads in between → store_free
  *
- * One thread: the loop's (but see async_apply.h). Reads copy; what they return is the caller's.
+ * One thread: the loop's (but see async_apply.h). Reads copy, except for store_borrow(); what they
+ * return is the caller's.
  */
 #ifndef WHERRY_STORE_STORE_H
 #define WHERRY_STORE_STORE_H
@@ -75,7 +76,7 @@ struct store *store_new(void);
 /* Free it. NULL is fine. */
 void store_free(struct store *store);
 
-/* Free what only makes it faster: prepared statements and second copies of pages. */
+/* Free what only makes it faster: prepared statements, decoded rows and second copies of pages. */
 void store_rest(struct store *store);
 
 /* Apply the batch of the entry at @index, which must be greater than store_index(). @ret_results
@@ -115,8 +116,16 @@ int store_find_service(struct store *store, const char *stack, const char *name,
 void store_list(struct store *store, enum table table, enum column column, int64_t value,
                 void *ret_rows, size_t *ret_n);
 
-/* Call @cb with each row of @table, by id: no list of all is made. The row is borrowed for the
- * call, and @cb must not read the same table as a whole. Not for configs and secrets. */
+/* Return all rows of @table, by id. For services, revisions, tasks and networks this decodes only
+ * the rows that have changed since the last call. The rows stay as they are, whatever happens to
+ * the store, until store_return(). Any thread may read them. Not for configs and secrets. */
+const void *store_borrow(struct store *store, enum table table, size_t *ret_n);
+
+/* Give back what store_borrow() returned, on the thread that uses its store. NULL is fine. */
+void store_return(const void *rows);
+
+/* Call @cb with each row of @table, by id. The row is borrowed for the call, and @cb must not read
+ * the same table as a whole. Not for configs and secrets. */
 void store_each(struct store *store, enum table table, void (*cb)(void *arg, const void *row),
                 void *arg);
 

@@ -154,6 +154,7 @@ struct network_identity {
     struct in6_addr task, service;
 };
 
+/* A new field, here or in what this points to, must also be compared in netstate_equal(). */
 struct network_state {
     uint32_t node_id;           /* ours */
     struct in_addr underlay;    /* our address on the machines' network */

@@ -299,6 +299,7 @@ void batch_commit(struct store *store, const struct written *written,
                   struct change_result **ret_results, size_t *ret_n)
 {
     sql_run(sql(&store->sql, SQL_COMMIT));
+    row_cache_commit(store);
     *ret_results = written->results;
     *ret_n = written->n;
     store_notify(store, written->tables);

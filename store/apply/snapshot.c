@@ -160,6 +160,7 @@ static int restore(struct store *store, const void *data, size_t len, bool trust
     sql_close(&store->sql);
     store->sql = sql;
     store->meta = meta;
+    row_cache_clear(store);
     reference_index_make(store);
     if (trusted)
         state_check_assert(store, "a snapshot");

@@ -459,6 +459,7 @@ int state_check(struct store *store, struct buf *out)
 void state_check_enable(bool on)
 {
     checks_are_on = on;
+    row_cache_enable_check(on);
 }
 
 void state_check_assert(struct store *store, const char *cause)

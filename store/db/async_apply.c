@@ -21,6 +21,7 @@ struct async_apply *async_apply_begin(struct store *store, int64_t index, const 
 {
     check(!store->applying && !store->aside);
     struct async_apply *aside = mem_alloc(1, sizeof(*aside));
+    row_cache_commit(store); /* the writer must not share a list of writes with the readers */
     aside->store = store;
     aside->writer = *store;
     aside->index = index;

@@ -5,6 +5,7 @@
 #ifndef WHERRY_STORE_DB_INTERNAL_H
 #define WHERRY_STORE_DB_INTERNAL_H
 
+#include "store/db/row_cache.h"
 #include "store/db/sql.h"
 #include "store/model_internal.h"
 #include "store/store.h"
@@ -55,6 +56,8 @@ struct store {
     int level;     /* the active one, 0: to be read from the cluster's row */
     char *collect; /* see contents_collect_later() */
     struct last_words last_words[LAST_WORDS_MAX]; /* a ring, by the event's id */
+    struct row_cache *cache;
+    struct row_cache_writes writes;
     bool aside; /* a batch is being applied aside, and @sql is a view of the state before it */
 };
 
@@ -96,6 +99,9 @@ void row_add(struct store *store, enum table table, const void *row);
 
 /* Delete row @id. It need not be there. */
 void row_delete(struct store *store, enum table table, int64_t id);
+
+/* The statement that gives all rows of @table in column 0, by id. Borrowed. */
+sqlite3_stmt *rows_query(struct store *store, enum table table);
 
 /* All rows that @stmt gives in column 0, as store_list() has them. */
 void rows_take(enum table table, sqlite3_stmt *stmt, void *ret_rows, size_t *ret_n);

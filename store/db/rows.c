@@ -306,6 +306,7 @@ static void put(struct store *store, enum table table, const void *row, bool is_
     cleanup_free char *name = row_name(table, row);
     struct content content;
     check(int_at(row, info->id) > 0);
+    row_cache_note(store, table, int_at(row, info->id));
     if (table == TABLE_CONTENT) {
         content = *(const struct content *)row;
         secret_key_put(store, &content);
@@ -340,6 +341,7 @@ void row_delete(struct store *store, enum table table, int64_t id)
     sqlite3_stmt *stmt = row_sql(&store->sql, table, ROW_DELETE);
     sql_int(stmt, 1, id);
     sql_run(stmt);
+    row_cache_note(store, table, id);
     reference_index_drop(store, table, id);
     if (table == TABLE_CONTENT)
         secret_key_drop(store, id);
@@ -360,6 +362,11 @@ static enum row_statement list_statement(enum column column)
         return ROW_LIST_NODE;
     }
     return ROW_LIST;
+}
+
+sqlite3_stmt *rows_query(struct store *store, enum table table)
+{
+    return row_sql(&store->sql, table, ROW_LIST);
 }
 
 void rows_take(enum table table, sqlite3_stmt *stmt, void *ret_rows, size_t *ret_n)
@@ -396,8 +403,16 @@ void store_each(struct store *store, enum table table, void (*cb)(void *arg, con
 {
     check(table != TABLE_CONTENT);
     const struct record_type *type = table_info(table)->type;
+    if (row_cache_serves(store, table)) {
+        size_t n;
+        const char *rows = store_borrow(store, table, &n);
+        for (size_t i = 0; i < n; i++)
+            cb(arg, rows + i * type->size);
+        store_return(rows);
+        return;
+    }
     cleanup_free void *row = mem_alloc(1, type->size);
-    sqlite3_stmt *stmt = row_sql(&store->sql, table, ROW_LIST);
+    sqlite3_stmt *stmt = rows_query(store, table);
     while (sql_step(stmt)) {
         row_decode(table, stmt, row);
         cb(arg, row);

@@ -83,29 +83,21 @@ void view_read(struct store *store, int64_t now_ms, struct view *ret_view)
         record_release(&cluster_type, &cluster);
     }
     struct node *nodes;
-    struct service *services;
-    struct task *tasks;
-    struct revision *revisions;
     struct volume *volumes;
     struct job_run *runs;
     struct slot_data *slot_data;
-    struct network *networks;
     store_list(store, TABLE_NODE, BY_NONE, 0, &nodes, &view.nodes_n);
-    store_list(store, TABLE_SERVICE, BY_NONE, 0, &services, &view.services_n);
-    store_list(store, TABLE_TASK, BY_NONE, 0, &tasks, &view.tasks_n);
-    store_list(store, TABLE_REVISION, BY_NONE, 0, &revisions, &view.revisions_n);
+    view.services = store_borrow(store, TABLE_SERVICE, &view.services_n);
+    view.tasks = store_borrow(store, TABLE_TASK, &view.tasks_n);
+    view.revisions = store_borrow(store, TABLE_REVISION, &view.revisions_n);
+    view.networks = store_borrow(store, TABLE_NETWORK, &view.networks_n);
     store_list(store, TABLE_VOLUME, BY_NONE, 0, &volumes, &view.volumes_n);
     store_list(store, TABLE_JOB_RUN, BY_NONE, 0, &runs, &view.runs_n);
-    store_list(store, TABLE_NETWORK, BY_NONE, 0, &networks, &view.networks_n);
-    view.networks = networks;
     store_list(store, TABLE_SLOT_DATA, BY_NONE, 0, &slot_data, &view.slot_data_n);
     slot_home_sort(slot_data, view.slot_data_n);
     view.slot_data = slot_data;
     view.runs = runs;
     view.nodes = nodes;
-    view.services = services;
-    view.tasks = tasks;
-    view.revisions = revisions;
     view.volumes = volumes;
     struct host_path *paths;
     store_list(store, TABLE_HOST_PATH, BY_NONE, 0, &paths, &view.paths_n);
@@ -128,12 +120,12 @@ static void free_rows(const struct record_type *type, const void *rows, size_t n
 void view_release(struct view *view)
 {
     free_rows(&node_type, view->nodes, view->nodes_n);
-    free_rows(&service_type, view->services, view->services_n);
-    free_rows(&task_type, view->tasks, view->tasks_n);
-    free_rows(&revision_type, view->revisions, view->revisions_n);
+    store_return(view->services);
+    store_return(view->tasks);
+    store_return(view->revisions);
+    store_return(view->networks);
     free_rows(&host_path_type, view->paths, view->paths_n);
     free_rows(&volume_type, view->volumes, view->volumes_n);
-    free_rows(&network_type, view->networks, view->networks_n);
     free_rows(&slot_data_type, view->slot_data, view->slot_data_n);
     free_rows(&job_run_type, view->runs, view->runs_n);
     free((void *)(uintptr_t)view->spread);

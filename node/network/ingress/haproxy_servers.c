@@ -13,6 +13,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+enum {
+    SINGLE_BACKENDS_MAX = 32, /* for more, one question about all of them is quicker */
+};
+
 /* A line of "show servers state". */
 struct present {
     const char *backend, *name, *address;
@@ -158,12 +162,40 @@ static bool drop(const struct runtime *rt, pid_t pid, const struct present *serv
     return false;
 }
 
-int haproxy_sync_servers(const struct runtime *rt, const struct haproxy_backends *backends,
-                         const struct routes *routes, struct haproxy_usage *usage, struct err *err)
+static bool has_changed(const struct haproxy_backend *backend)
+{
+    return backend->route ? !backend->route->is_unchanged : backend->in_use;
+}
+
+static bool has_few_changes(const struct haproxy_backends *backends)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < backends->n; i++)
+        n += has_changed(&backends->items[i]);
+    return n <= SINGLE_BACKENDS_MAX;
+}
+
+static int ask_about_changed(const struct runtime *rt, const struct haproxy_backends *backends,
+                             struct buf *state, struct err *err)
+{
+    cleanup_buf struct buf question = BUF_INIT;
+    for (size_t i = 0; i < backends->n; i++)
+        if (has_changed(&backends->items[i]))
+            buf_printf(&question, "%sshow servers state r%zu; show servers state t%zu",
+                       question.len > 0 ? "; " : "", i, i);
+    return question.len > 0 ? haproxy_ask(rt, question.data, state, err) : 0;
+}
+
+int haproxy_sync_servers(const struct runtime *rt, struct haproxy_memory *memory,
+                         const struct haproxy_backends *backends, const struct routes *routes,
+                         struct haproxy_usage *usage, struct err *err)
 {
     cleanup_buf struct buf state = BUF_INIT;
     cleanup_free struct present *present = NULL;
-    int rv = haproxy_ask(rt, "show servers state", &state, err);
+    const bool only_changed = memory->is_trusted && has_few_changes(backends);
+    int rv = only_changed ? ask_about_changed(rt, backends, &state, err)
+                          : haproxy_ask(rt, "show servers state", &state, err);
+    memory->is_trusted = false;
     if (rv < 0)
         return rv;
     size_t n = read_present(state.data, &present);
@@ -172,6 +204,8 @@ int haproxy_sync_servers(const struct runtime *rt, const struct haproxy_backends
         has_relay |= str_equal(present[i].name, HAPROXY_RELAY);
     for (size_t i = 0; i < backends->n; i++) {
         const struct route *route = backends->items[i].route;
+        if (only_changed && !has_changed(&backends->items[i]))
+            continue;
         if (route && has_relay && enable_route(rt, 't', i, route, true, present, n, err) < 0)
             rv = err->code;
         if (route && enable_route(rt, 'r', i, route, !has_relay, present, n, err) < 0)
@@ -185,5 +219,6 @@ int haproxy_sync_servers(const struct runtime *rt, const struct haproxy_backends
     for (size_t i = 0; i < n; i++)
         if (!present[i].wanted)
             dropped &= drop(rt, backends->pid, &present[i], is_lost(routes, &present[i]));
+    memory->is_trusted = dropped && rv == 0;
     return !dropped && haproxy_usage_read(rt, usage, err) < 0 ? err->code : rv;
 }

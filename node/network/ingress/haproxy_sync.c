@@ -97,6 +97,21 @@ static bool needs_backend(const struct route *route)
     return !*str_or_empty(route->spec->redirect);
 }
 
+/* Give an unchanged @route the backend that it had. That mostly follows the one before, at *@next.
+ */
+static bool assign_again(struct haproxy_backends *backends, const struct route *route, size_t *next)
+{
+    cleanup_free char *address = traffic_address(route->spec);
+    for (size_t tries = 0; tries < backends->n; tries++) {
+        struct haproxy_backend *backend = &backends->items[(*next)++ % backends->n];
+        if (backend->address && str_equal(backend->address, address)) {
+            backend->route = route;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A backend keeps its address after its route is gone, so that neither counters nor requests under
  * way pass to another site. Spares come last. False: none fits. */
 static bool assign(struct haproxy_backends *backends, const struct route *route)
@@ -136,6 +151,19 @@ static void put_relay_map(const struct haproxy_backends *backends, enum haproxy_
     }
 }
 
+/* The search begins at *@next, as in assign_again(). After a failed reload the result may be past
+ * the last backend, and then HAProxy answers 503. */
+static size_t backend_number(const struct haproxy_backends *backends, const struct route *route,
+                             size_t *next)
+{
+    for (size_t tries = 0; tries < backends->n; tries++) {
+        const size_t number = (*next)++ % backends->n;
+        if (backends->items[number].route == route)
+            return number;
+    }
+    return backends->n;
+}
+
 static void put_map(const struct sync *s, const struct haproxy_backends *backends,
                     enum haproxy_map map, struct buf *out)
 {
@@ -151,6 +179,7 @@ static void put_map(const struct sync *s, const struct haproxy_backends *backend
     if (map == HAPROXY_ACME)
         buf_puts(out, str_or_empty(s->challenges->data));
     const struct route *route;
+    size_t next = 0;
     for (size_t i = 0; (route = routes_at(s->routes, i)); i++) {
         const char *host = route->spec->host;
         if (map == HAPROXY_HOSTS && i < s->routes->n &&
@@ -158,9 +187,7 @@ static void put_map(const struct sync *s, const struct haproxy_backends *backend
             buf_printf(out, "%s %s\n", host, host);
         if (map == HAPROXY_HOSTS || map == HAPROXY_ACME || auth_routes_is_check(route))
             continue;
-        size_t number = 0; /* past the last after a failed reload: HAProxy answers 503 */
-        while (number < backends->n && backends->items[number].route != route)
-            number++;
+        const size_t number = backend_number(backends, route, &next);
         if (map == HAPROXY_ROUTES)
             haproxy_config_put_route(route, number, out);
         else
@@ -308,11 +335,15 @@ static int sync_all(const struct sync *s, struct haproxy_memory *memory, struct 
     haproxy_backends_init(&backends, s->rt);
     pid_t pid = haproxy_pid(s->rt, err);
     bool known = pid > 0 && pid == backends.pid;
+    memory->is_trusted &= known && pid == memory->pid;
     bool fits = known && strcmp(backends.front, s->front_mark) == 0;
     const struct route *route;
+    size_t next = 0;
     for (size_t i = 0; known && (route = routes_at(s->routes, i)); i++)
         if (needs_backend(route))
-            fits &= assign(&backends, route);
+            fits &= memory->is_trusted && route->is_unchanged
+                        ? assign_again(&backends, route, &next)
+                        : assign(&backends, route);
     int rv = pid < 0 ? pid : fits ? 0 : reload(s, pid, &backends, err);
     if (rv < 0 && (!known || haproxy_pid(s->rt, &(struct err){0}) != pid)) {
         memory->pid = 0;
@@ -327,7 +358,7 @@ static int sync_all(const struct sync *s, struct haproxy_memory *memory, struct 
                                                          haproxy_is_other_program(backends.pid)};
     if (save_backends(s->rt, &backends, err) < 0)
         return err->code;
-    if (haproxy_sync_servers(s->rt, &backends, s->routes, s->usage, err) < 0)
+    if (haproxy_sync_servers(s->rt, memory, &backends, s->routes, s->usage, err) < 0)
         rv = err->code;
     return sync_maps(s, &backends, memory, err) < 0 ? err->code : rv;
 }
@@ -345,10 +376,20 @@ static int check_lua(const struct runtime *rt, struct err *err)
                    "install a build that has it, such as Debian's");
 }
 
+static bool has_new_challenges(const struct haproxy_memory *memory, const struct buf *challenges)
+{
+    char mark[HAPROXY_MARK];
+    haproxy_config_mark(challenges->data, challenges->len, mark);
+    return !str_equal(mark, memory->maps[HAPROXY_ACME]);
+}
+
 int haproxy_sync(const struct runtime *rt, struct haproxy_memory *memory,
                  const struct routes *routes, const struct buf *challenges,
                  struct haproxy_usage *usage, struct err *err)
 {
+    if (memory->is_trusted && routes->is_unchanged && !memory->is_stale && memory->pid &&
+        !has_new_challenges(memory, challenges))
+        return 0;
     struct haproxy_machine machine = haproxy_machine();
     struct sync s = {.rt = rt, .routes = routes, .challenges = challenges, .usage = usage};
     haproxy_config_put_front(routes, &machine, &s.front);

@@ -35,6 +35,9 @@ enum haproxy_map {
 struct haproxy_memory {
     pid_t pid;                             /* the HAProxy process that serves, or 0 */
     char maps[HAPROXY_MAPS][HAPROXY_MARK]; /* a digest of each map as that process has it */
+    /* The process has the routes of the last sync and no other servers, so the next sync leaves
+     * out what routes_compare() has marked as unchanged. The caller may clear this. */
+    bool is_trusted;
     bool has_wrapper;   /* the installed program is one that only starts HAProxy */
     bool is_stale;      /* the caller sets this to have the next sync replace the process */
     struct err refusal; /* why the process could not be replaced */
@@ -77,9 +80,11 @@ int haproxy_sync_certificates(const struct runtime *rt, const struct haproxy_cer
                               size_t n, struct err *err);
 
 /* Set the servers of each backend to the tasks of its route. A server that is no longer wanted may
- * finish its open requests, which are counted in @usage. @usage must be empty. */
-int haproxy_sync_servers(const struct runtime *rt, const struct haproxy_backends *backends,
-                         const struct routes *routes, struct haproxy_usage *usage, struct err *err);
+ * finish its open requests, which are counted in @usage. @usage must be empty. This reads and
+ * updates @memory->is_trusted. */
+int haproxy_sync_servers(const struct runtime *rt, struct haproxy_memory *memory,
+                         const struct haproxy_backends *backends, const struct routes *routes,
+                         struct haproxy_usage *usage, struct err *err);
 
 /* Fill @backends from the file "backends". If the file is missing, the list is empty. Any thread.
  */

@@ -18,14 +18,17 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-static const uint64_t OF_SITES = TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_SERVICE) |
-                                 TABLE_BIT(TABLE_CERTIFICATE) | TABLE_BIT(TABLE_ISSUER);
+static const uint64_t OF_SITES =
+    TABLE_BIT(TABLE_CLUSTER) | TABLE_BIT(TABLE_CERTIFICATE) | TABLE_BIT(TABLE_ISSUER);
 
 enum {
     GATHER_MS = 5,
     RESTART_MS = 100,
     RETRY_MS = 2000,
     UPDATE_CHECK_MS = 60000,
+    /* For so long after a sync of all routes, HAProxy is told only what changes. */
+    TRUST_MS = NETSYNC_MEND_MS / 2,
+    TRUST_PER_ROUTE_MS = 50,
 };
 
 /* Which certificate each host got in one sync, sorted by host as the routes are. */
@@ -47,6 +50,8 @@ struct ingress {
     bool in_use;           /* there are routes, or a HAProxy to end */
     bool sites_due;        /* certificates are to be read again */
     struct served served;  /* what the running HAProxy is known to have */
+    struct routes synced;  /* the routes of the last sync; empty if that has failed */
+    int64_t trusted_ms;    /* until then HAProxy is taken to have them, by the boot clock */
     bool due, running;
     int64_t index;              /* of the state at the last sync */
     struct haproxy_usage usage; /* … and what it found */
@@ -96,6 +101,7 @@ static void on_ended(void *arg)
         log_warn("ingress", "HAProxy exited; restarting it");
         ingress->memory.pid = 0;
     }
+    ingress->trusted_ms = 0;
     unwatch(ingress);
     sync_within(ingress, RESTART_MS);
 }
@@ -279,6 +285,11 @@ static void note_result(struct ingress *ingress, struct ingress_job *job)
     job->usage = (struct haproxy_usage){0};
     ingress->in_use = job->routes.n > 0 || job->err.code != 0 || ingress->due;
     ingress->sites_due |= job->err.code != 0;
+    routes_release(&ingress->synced);
+    if (job->err.code == 0) {
+        ingress->synced = job->routes;
+        job->routes = (struct routes){0};
+    }
     watch_process(ingress, job->memory.pid);
     tell_network(ingress);
     if (ingress->due || job->err.code != 0 || (job->memory.pid && !ingress->watched_pid))
@@ -317,7 +328,13 @@ static void step(void *self)
         .ingress = ingress, .memory = ingress->memory, .index = store_index(d->store)};
     if (is_wanted(d))
         routes_init(&job->routes, d);
-    if (ingress->sites_due)
+    routes_compare(&job->routes, &ingress->synced);
+    if (!job->routes.is_compared || clock_boot_ms() >= ingress->trusted_ms) {
+        job->memory.is_trusted = false;
+        ingress->trusted_ms =
+            clock_boot_ms() + TRUST_MS + TRUST_PER_ROUTE_MS * (int64_t)job->routes.n;
+    }
+    if (ingress->sites_due || !job->routes.has_same_specs)
         read_sites(ingress, job);
     job->memory.is_stale = ingress->replacement_due && ingress->stale_pid == job->memory.pid;
     ingress->due = ingress->sites_due = ingress->replacement_due = false;
@@ -362,6 +379,7 @@ static void release(void *self)
     haproxy_usage_release(&ingress->usage);
     buf_release(&ingress->challenges);
     served_release(&ingress->served);
+    routes_release(&ingress->synced);
     free(ingress);
 }
 

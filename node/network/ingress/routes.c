@@ -173,13 +173,87 @@ static enum reachability reachability(struct daemon *d, const struct node *node)
     return netsync_reachability(d->task->netsync, node);
 }
 
+static int compare_id(const void *id, const void *row)
+{
+    const int64_t a = *(const int64_t *)id, b = *(const int64_t *)row;
+    return (a > b) - (a < b);
+}
+
+_Static_assert(offsetof(struct node, id) == 0 && offsetof(struct task, id) == 0 &&
+                   offsetof(struct network, id) == 0,
+               "compare_id() expects the ID first");
+
+/* Returns the row of the list @rows, which is sorted by ID, that has @id; or NULL. */
+#define FIND(rows, id)                                                                             \
+    (rows##_n > 0 ? bsearch(&(id), rows, rows##_n, sizeof(*(rows)), compare_id) : NULL)
+
+/* What is read once for all services. */
+struct route_source {
+    struct daemon *daemon;
+    struct own_site site;
+    struct node *nodes;
+    size_t nodes_n;
+    const struct network *networks;
+    size_t networks_n;
+    const struct task *tasks;
+    size_t tasks_n;
+    const struct task **by_service; /* those of @tasks that may be asked for */
+    size_t by_service_n;
+};
+
+static int compare_service(const void *left, const void *right)
+{
+    const struct task *a = *(const struct task *const *)left,
+                      *b = *(const struct task *const *)right;
+    return compare_id(&a->service_id, &b->service_id) ?: compare_id(&a->id, &b->id);
+}
+
+/* With a @service_id of 0, the tasks of any service may be asked for. */
+static void source_init(struct route_source *s, struct daemon *d, int64_t service_id)
+{
+    *s = (struct route_source){.daemon = d};
+    own_site_init(&s->site, d->store, d->id);
+    store_list(d->store, TABLE_NODE, BY_NONE, 0, &s->nodes, &s->nodes_n);
+    s->networks = store_borrow(d->store, TABLE_NETWORK, &s->networks_n);
+    s->tasks = store_borrow(d->store, TABLE_TASK, &s->tasks_n);
+    s->by_service = mem_alloc(s->tasks_n + 1, sizeof(struct task *));
+    for (size_t i = 0; i < s->tasks_n; i++)
+        if (service_id == 0 || s->tasks[i].service_id == service_id)
+            s->by_service[s->by_service_n++] = &s->tasks[i];
+    qsort(s->by_service, s->by_service_n, sizeof(struct task *), compare_service);
+}
+
+static void source_release(struct route_source *s)
+{
+    own_site_release(&s->site);
+    record_free_list(&node_type, s->nodes, s->nodes_n);
+    store_return(s->networks);
+    store_return(s->tasks);
+    free(s->by_service);
+}
+
+static const struct task **tasks_of(const struct route_source *s, int64_t service_id, size_t *ret_n)
+{
+    size_t low = 0, high = s->by_service_n;
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+        if (s->by_service[middle]->service_id < service_id)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    while (high < s->by_service_n && s->by_service[high]->service_id == service_id)
+        high++;
+    *ret_n = high - low;
+    return s->by_service + low;
+}
+
 /* Its first address that machines have a route to: a macvlan network is closed to its own host. */
-static const char *routed_address(struct store *store, const struct task *task)
+static const char *routed_address(const struct route_source *s, const struct task *task)
 {
     for (size_t i = 0; i < task->addresses_n; i++) {
-        cleanup_of(network) struct network network = {0};
-        if (store_get(store, TABLE_NETWORK, task->addresses[i].network_id, &network) == 0 &&
-            !network.lan.on)
+        const struct network *network = FIND(s->networks, task->addresses[i].network_id);
+        if (network && !network->lan.on)
             return str_or_empty(task->addresses[i].address);
     }
     return "";
@@ -205,25 +279,25 @@ static bool host_address(const struct daemon *d, const struct node *node, struct
     return mesh_view(d->mesh, node->id).encrypted;
 }
 
-static void add_task(struct daemon *d, const struct task *task, struct route_share *share)
+static void add_task(const struct route_source *s, const struct task *task,
+                     struct route_share *share)
 {
-    cleanup_of(node) struct node node = {0};
-    cleanup_of(task) struct task holder = {0};
+    struct daemon *d = s->daemon;
+    const struct node *node = FIND(s->nodes, task->node_id);
+    const struct task *holder = task->network_task ? FIND(s->tasks, task->network_task) : task;
     struct route_task *to = &share->tasks[share->tasks_n];
     struct in6_addr parsed;
-    if (restore_waits_is_loader(restore_gate_waits(d), task, &share->service->spec) ||
-        store_get(d->store, TABLE_NODE, task->node_id, &node) < 0 ||
-        reachability(d, &node) == PEER_LOST ||
-        (task->network_task && store_get(d->store, TABLE_TASK, task->network_task, &holder) < 0))
+    if (restore_waits_is_loader(restore_gate_waits(d), task, &share->service->spec) || !node ||
+        reachability(d, node) == PEER_LOST || !holder)
         return;
-    const char *address = routed_address(d->store, task->network_task ? &holder : task);
+    const char *address = routed_address(s, holder);
     const bool on_host = !*address && share->service->spec.options.network_host;
-    if (!(on_host ? host_address(d, &node, &parsed) : hostport_parse(address, &parsed, NULL)))
+    if (!(on_host ? host_address(d, node, &parsed) : hostport_parse(address, &parsed, NULL)))
         return;
     *to = (struct route_task){.id = task->id,
                               .slot = task->slot,
-                              .node_id = node.id,
-                              .silent = reachability(d, &node) == PEER_SILENT};
+                              .node_id = node->id,
+                              .silent = reachability(d, node) == PEER_SILENT};
     netip_text(&parsed, to->address);
     share->tasks_n++;
 }
@@ -235,12 +309,11 @@ struct candidates {
     struct task_specs specs;
 };
 
-static void candidates_init(struct candidates *c, struct daemon *d, const struct own_site *site,
+static void candidates_init(struct candidates *c, const struct route_source *s,
                             const struct service *service)
 {
-    struct task *tasks;
     size_t n;
-    store_list(d->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    const struct task **tasks = tasks_of(s, service->id, &n);
     *c = (struct candidates){
         .all = {.service = service, .tasks = mem_alloc(n, sizeof(*c->all.tasks))},
         .earlier = mem_alloc(n, sizeof(struct spec *))};
@@ -250,16 +323,15 @@ static void candidates_init(struct candidates *c, struct daemon *d, const struct
          rank++) {
         all->is_unhealthy = rank >= TRAFFIC_STARTING;
         for (size_t i = 0; i < n; i++) {
-            if (task_traffic_rank(&tasks[i], requires_readiness) != rank)
+            if (task_traffic_rank(tasks[i], requires_readiness) != rank)
                 continue;
             c->earlier[all->tasks_n] =
-                task_specs_earlier(&c->specs, d->store, service->revision, &tasks[i]);
-            add_task(d, &tasks[i], all);
+                task_specs_earlier(&c->specs, s->daemon->store, service->revision, tasks[i]);
+            add_task(s, tasks[i], all);
         }
     }
     for (size_t i = 0; i < all->tasks_n && service->spec.prefer_site; i++)
-        all->tasks[i].near = own_site_has(site, all->tasks[i].node_id);
-    record_free_list(&task_type, tasks, n);
+        all->tasks[i].near = own_site_has(&s->site, all->tasks[i].node_id);
 }
 
 static void candidates_release(struct candidates *c)
@@ -310,22 +382,20 @@ static void choose_tasks(const struct candidates *c, struct route_share *share)
 
 void route_find_tasks(struct daemon *d, struct route_share *share)
 {
-    struct own_site site;
+    struct route_source source;
     struct candidates c;
-    own_site_init(&site, d->store, d->id);
-    candidates_init(&c, d, &site, share->service);
-    own_site_release(&site);
+    source_init(&source, d, share->service->id);
+    candidates_init(&c, &source, share->service);
+    source_release(&source);
     choose_tasks(&c, share);
     candidates_release(&c);
 }
 
-static void add_shares(struct routes *routes, struct daemon *d, const struct own_site *site,
+static void add_shares(struct routes *routes, const struct route_source *source,
                        const struct service *service)
 {
     struct candidates c;
-    candidates_init(&c, d, site, service);
-    routes->shares =
-        mem_resize(routes->shares, routes->shares_n + service->spec.routes_n, sizeof(c.all));
+    candidates_init(&c, source, service);
     for (size_t i = 0; i < service->spec.routes_n; i++) {
         struct route_share *share = &routes->shares[routes->shares_n++];
         *share = c.all;
@@ -346,22 +416,17 @@ static void add_ui_share(struct routes *routes, const struct daemon *d, const st
     struct route_task *task = mem_copy(&(struct route_task){.node_id = d->id}, sizeof(*task));
     snprintf(task->address, sizeof(task->address), "unix@%s/" ROUTES_UI_SOCKET,
              routes->cluster.ingress.syslog ? "jail" : "");
-    routes->shares = mem_resize(routes->shares, routes->shares_n + 1, sizeof(*routes->shares));
     routes->shares[routes->shares_n++] =
         (struct route_share){.service = ui, .spec = ui->spec.routes, .tasks = task, .tasks_n = 1};
     routes->has_ui = true;
 }
 
-static void find_lost(struct routes *routes, struct daemon *d)
+static void find_lost(struct routes *routes, const struct route_source *s)
 {
-    struct node *nodes;
-    size_t n;
-    store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
-    routes->lost = mem_alloc(n, sizeof(*routes->lost));
-    for (size_t i = 0; i < n; i++)
-        if (reachability(d, &nodes[i]) != PEER_REACHABLE)
-            routes->lost[routes->lost_n++] = nodes[i].id;
-    record_free_list(&node_type, nodes, n);
+    routes->lost = mem_alloc(s->nodes_n, sizeof(*routes->lost));
+    for (size_t i = 0; i < s->nodes_n; i++)
+        if (reachability(s->daemon, &s->nodes[i]) != PEER_REACHABLE)
+            routes->lost[routes->lost_n++] = s->nodes[i].id;
 }
 
 /* --- routes ---------------------------------------------------------------------------------- */
@@ -402,36 +467,36 @@ static size_t settle_host(struct route *first, size_t left)
     return n;
 }
 
-static void find_container_ranges(struct routes *routes, struct daemon *d)
+static void find_container_ranges(struct routes *routes, const struct route_source *s)
 {
-    struct network *networks;
-    size_t n;
     for (size_t i = 0; i < routes->n; i++)
         routes->has_allow |= routes->items[i].spec->rules.allow_n > 0;
-    if (!routes->has_allow)
-        return;
-    store_list(d->store, TABLE_NETWORK, BY_NONE, 0, &networks, &n);
-    for (size_t i = 0; i < n; i++)
-        if (!networks[i].lan.on)
-            LIST_ADD(routes->container_ranges) = str_copy(networks[i].prefix);
-    record_free_list(&network_type, networks, n);
+    for (size_t i = 0; i < s->networks_n && routes->has_allow; i++)
+        if (!s->networks[i].lan.on)
+            LIST_ADD(routes->container_ranges) = str_copy(s->networks[i].prefix);
 }
 
 void routes_init(struct routes *routes, struct daemon *d)
 {
-    *routes = (struct routes){0};
-    store_routed(d->store, &routes->services, &routes->services_n);
-    if (routes->services_n == 0 || store_get(d->store, TABLE_CLUSTER, 1, &routes->cluster) < 0)
+    struct service ui;
+    size_t services_n, shares_n = 0;
+    *routes = (struct routes){.services = store_borrow(d->store, TABLE_SERVICE, &services_n)};
+    if (ui_site_read(d->store, &ui))
+        routes->ui = mem_copy(&ui, sizeof(ui));
+    for (size_t i = 0; i < services_n; i++)
+        shares_n += routes->services[i].removed ? 0 : routes->services[i].spec.routes_n;
+    if ((shares_n == 0 && !routes->ui) ||
+        store_get(d->store, TABLE_CLUSTER, 1, &routes->cluster) < 0)
         return;
-    find_lost(routes, d);
-    struct own_site site;
-    own_site_init(&site, d->store, d->id);
-    for (size_t i = 0; i < routes->services_n; i++)
-        if (ui_site_is(&routes->services[i]))
-            add_ui_share(routes, d, &routes->services[i]);
-        else
-            add_shares(routes, d, &site, &routes->services[i]);
-    own_site_release(&site);
+    struct route_source source;
+    source_init(&source, d, 0);
+    find_lost(routes, &source);
+    routes->shares = mem_alloc(shares_n + 1, sizeof(*routes->shares));
+    for (size_t i = 0; i < services_n; i++)
+        if (!routes->services[i].removed && routes->services[i].spec.routes_n > 0)
+            add_shares(routes, &source, &routes->services[i]);
+    if (routes->ui)
+        add_ui_share(routes, d, routes->ui);
     qsort(routes->shares, routes->shares_n, sizeof(*routes->shares), by_address);
     routes->items = mem_alloc(routes->shares_n, sizeof(*routes->items));
     for (size_t i = 0; i < routes->shares_n; i++) {
@@ -447,7 +512,8 @@ void routes_init(struct routes *routes, struct daemon *d)
     }
     for (size_t i = 0; i < routes->n;)
         i += settle_host(&routes->items[i], routes->n - i);
-    find_container_ranges(routes, d);
+    find_container_ranges(routes, &source);
+    source_release(&source);
     auth_routes_add(routes, d);
 }
 
@@ -473,7 +539,8 @@ void routes_release(struct routes *routes)
     free(routes->items);
     free(routes->shares);
     free(routes->lost);
-    record_free_list(&service_type, routes->services, routes->services_n);
+    store_return(routes->services);
+    record_free_list(&service_type, routes->ui, routes->ui != NULL);
     record_release(&cluster_type, &routes->cluster);
     *routes = (struct routes){0};
 }

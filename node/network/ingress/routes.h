@@ -2,8 +2,8 @@
 /*
  * routes - every web address of the cluster, with the tasks that answer it as this node sees them.
  *
- * The routes are read from the store on the loop thread. The result owns everything that it points
- * to, so a background job may use it.
+ * The routes are read and released on the loop thread. What they point to does not change
+ * meanwhile, so a background job may use them.
  *
  * Several services can split the requests of one route, and each one's part is a "share". With
  * forward-auth, an auth service decides about each request (auth_routes.h), and names the
@@ -74,6 +74,8 @@ struct route {
     bool has_identity;
     const char **identity; /* the identity headers that the forward-auth settings name */
     size_t identity_n;
+
+    bool is_unchanged; /* set by routes_compare() */
 };
 
 struct routes {
@@ -90,14 +92,22 @@ struct routes {
     size_t container_ranges_n;
     int64_t *lost; /* ids of the nodes that are unreachable or do not answer pings */
     size_t lost_n;
-    struct service *services;
-    size_t services_n;
+    const struct service *services; /* all of them, borrowed from the store */
+    struct service *ui;             /* what stands for the web UI; NULL: it is not published */
     struct route_share *shares;
     size_t shares_n;
+
+    /* These are set by routes_compare(). */
+    bool is_compared;    /* only single routes differ: the others have route.is_unchanged */
+    bool has_same_specs; /* the same routes exist, though their tasks or state may differ */
+    bool is_unchanged;   /* nothing differs */
 };
 
 /* Fill @routes from the state of @d. */
 void routes_init(struct routes *routes, struct daemon *d);
+
+/* Note in @routes what is the same as in @earlier, so that HAProxy is told only the rest. Pure. */
+void routes_compare(struct routes *routes, const struct routes *earlier);
 
 /* Free what @routes owns. */
 void routes_release(struct routes *routes);

@@ -111,10 +111,9 @@ static const struct network_lan *lan_of(const struct netstate *net, int64_t netw
 
 static void add_networks(struct netstate *net, struct store *store)
 {
-    struct network *rows;
     struct node *nodes;
     size_t n, nodes_n;
-    store_list(store, TABLE_NETWORK, BY_NONE, 0, &rows, &n);
+    const struct network *rows = store_borrow(store, TABLE_NETWORK, &n);
     store_list(store, TABLE_NODE, BY_NONE, 0, &nodes, &nodes_n);
     net->skipped = mem_alloc(2 * n, sizeof(*net->skipped));
     net->networks = mem_alloc(2 * n, sizeof(*net->networks));
@@ -137,15 +136,31 @@ static void add_networks(struct netstate *net, struct store *store)
     net->state.networks = net->networks;
     net->state.internals = net->internals;
     net->state.gateways = net->gateways;
-    record_free_list(&network_type, rows, n);
+    store_return(rows);
     record_free_list(&node_type, nodes, nodes_n);
+}
+
+size_t netstate_find_range(const struct netstate *net, int64_t network_id)
+{
+    size_t low = 0, high = net->state.networks_n;
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+        if (net->network_ids[middle] < network_id)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low < net->state.networks_n && net->network_ids[low] == network_id
+               ? low
+               : net->state.networks_n;
 }
 
 static const struct network_prefix *network_of(const struct netstate *net, int64_t id,
                                                const struct in6_addr *address)
 {
-    for (size_t i = 0; i < net->state.networks_n; i++)
-        if (net->network_ids[i] == id && netprefix_is4(&net->networks[i]) == netip_is4(address))
+    for (size_t i = netstate_find_range(net, id);
+         i < net->state.networks_n && net->network_ids[i] == id; i++)
+        if (netprefix_is4(&net->networks[i]) == netip_is4(address))
             return &net->networks[i];
     return NULL;
 }
@@ -165,10 +180,8 @@ static bool read_address(const struct netstate *net, const struct task_address *
 
 static bool is_internal(const struct netstate *net, int64_t id)
 {
-    for (size_t i = 0; i < net->state.networks_n; i++)
-        if (net->network_ids[i] == id)
-            return net->internal[i];
-    return false;
+    const size_t i = netstate_find_range(net, id);
+    return i < net->state.networks_n && net->internal[i];
 }
 
 /* A task without networks has a namespace of its own and nothing in it. */
@@ -931,7 +944,6 @@ static void add_services(struct netstate *net, struct store *store, const struct
 bool netstate_init(struct netstate *net, struct daemon *d, const struct netpaths *paths)
 {
     struct cluster cluster;
-    struct task *tasks;
     size_t tasks_n;
     if (store_get(d->store, TABLE_CLUSTER, 1, &cluster) < 0)
         return false;
@@ -944,7 +956,7 @@ bool netstate_init(struct netstate *net, struct daemon *d, const struct netpaths
     check(netprefix_parse(cluster.pool, &net->state.pool)); /* checked when it was applied */
     net->state.has_old_nodes = cluster.level < NETWORK_HOPS_LEVEL;
     record_release(&cluster_type, &cluster);
-    store_list(d->store, TABLE_TASK, BY_NONE, 0, &tasks, &tasks_n);
+    const struct task *tasks = store_borrow(d->store, TABLE_TASK, &tasks_n);
     add_networks(net, d->store);
     add_endpoints(net, d, reconcile_agents(d->task->reconcile));
     netstate_egress_add(net, d, reconcile_agents(d->task->reconcile));
@@ -960,7 +972,7 @@ bool netstate_init(struct netstate *net, struct daemon *d, const struct netpaths
     task_specs_release(&specs);
     own_site_release(&serving.site);
     free(serving.tasks);
-    record_free_list(&task_type, tasks, tasks_n);
+    store_return(tasks);
     return true;
 }
 

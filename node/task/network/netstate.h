@@ -58,6 +58,13 @@ struct netstate {
  * with nothing to release, while there is no cluster in the store. */
 bool netstate_init(struct netstate *n, struct daemon *d, const struct netpaths *paths);
 
+/* Return true if applying @a and applying @b would do the same. */
+bool netstate_equal(const struct netstate *a, const struct netstate *b);
+
+/* Return the index in @n->networks of the first range of a network, or their number if it has none.
+ */
+size_t netstate_find_range(const struct netstate *n, int64_t network_id);
+
 /* Return true if @task is to end, and its node is out of reach. */
 bool netstate_is_given_up(const struct netstate *n, const struct task *task);
 

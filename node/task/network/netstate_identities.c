@@ -19,10 +19,8 @@ static bool address_in(const struct task_address *list, size_t n, int64_t networ
 
 static bool has_container_in(const struct netstate *net, int64_t network_id)
 {
-    for (size_t i = 0; i < net->state.networks_n; i++)
-        if (net->network_ids[i] == network_id)
-            return net->used[i];
-    return false;
+    const size_t i = netstate_find_range(net, network_id);
+    return i < net->state.networks_n && net->used[i];
 }
 
 /* Tasks of a revision that had a static address share it, and it may be another's by now. */

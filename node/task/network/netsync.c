@@ -53,8 +53,10 @@ struct netsync {
     struct net_ear ears[2];
     bool running;
     bool dirty;
-    bool put_off;      /* a change of services waits for the next job */
-    uint64_t burst_at; /* since when changes of services alone are counted */
+    bool requested;      /* by netsync_request(), for a reason that the state may not show */
+    uint64_t routine_at; /* by then the kernel is looked at again, even if nothing has changed */
+    bool put_off;        /* a change of services waits for the next job */
+    uint64_t burst_at;   /* since when changes of services alone are counted */
     unsigned burst;
     bool disturbed;     /* others changed something since the last job began */
     int64_t generation; /* asked for */
@@ -62,7 +64,7 @@ struct netsync {
     int64_t applied_index;
     struct network_memory *memory; /* of the job that runs */
     struct netpaths *paths;        /* NULL before the first time that all was in place */
-    struct net_job *kept;          /* the last one, if the next may do the same again */
+    struct net_job *kept;          /* the last one, if all of its state is in place */
     struct offload *offload;       /* NULL while there is no fast path */
     char slow[240];                /* as fastpath_problem */
     char error[240];
@@ -76,7 +78,8 @@ struct net_job {
     int64_t generation;
     int64_t index; /* of the state that it was made from */
     int64_t mesh_generation;
-    bool routine; /* nobody asked for it */
+    bool routine;    /* nobody asked for it */
+    bool is_skipped; /* the kernel has this state already */
     struct netstate net;
     struct err err;
 };
@@ -101,13 +104,12 @@ static void free_job(struct net_job *job)
 static struct net_job *next_job(struct netsync *n)
 {
     struct daemon *d = n->daemon;
-    struct net_job *job = steal(&n->kept);
+    struct net_job *last = steal(&n->kept);
     bool routine = !n->dirty && !n->disturbed && !n->put_off;
-    if (job && routine && job->index == store_index(d->store) &&
-        job->net.state.underlay.s_addr == d->ip.s_addr && job->net.ipv6 == network_has_ipv6())
-        return job;
-    free_job(job);
-    job = mem_alloc(1, sizeof(*job));
+    if (last && last->routine && routine && last->index == store_index(d->store) &&
+        last->net.state.underlay.s_addr == d->ip.s_addr && last->net.ipv6 == network_has_ipv6())
+        return last;
+    struct net_job *job = mem_alloc(1, sizeof(*job));
     *job = (struct net_job){.netsync = n,
                             .generation = n->generation,
                             .index = store_index(d->store),
@@ -115,6 +117,11 @@ static struct net_job *next_job(struct netsync *n)
                             .routine = routine};
     if (!netstate_init(&job->net, d, n->paths))
         free(steal(&job));
+    else if (last && !routine && !n->requested && !n->disturbed && uv_now(&d->loop) < n->routine_at)
+        job->is_skipped = netstate_equal(&job->net, &last->net);
+    for (size_t i = 0; job && job->is_skipped && i < job->net.state.endpoints_n; i++)
+        job->net.connected[i] = last->net.connected[i];
+    free_job(last);
     return job;
 }
 
@@ -200,15 +207,18 @@ static void done(void *arg)
         for (size_t i = 0; i < job->net.waiting_n; i++)
             reconcile_on_network(n->daemon->task->reconcile, job->net.waiting[i], job->generation,
                                  true);
+        const uint64_t now = uv_now(&n->daemon->loop);
+        if (!job->is_skipped)
+            n->routine_at = now + (uint64_t)routine_ms(job);
         int64_t next = n->dirty             ? GATHER_MS
                        : n->disturbed       ? HEARD_MS
                        : n->put_off         ? PUT_OFF_MS
                        : job->err.code != 0 ? RETRY_MS
-                                            : routine_ms(job);
+                                            : (int64_t)(n->routine_at - now);
         controller_wake_in(n->controller, next);
     }
     /* A port that is held was taken out of it. */
-    if (job->routine && job->err.code == 0 && !job->net.held[0])
+    if (job->err.code == 0 && !job->net.held[0])
         n->kept = job;
     else
         free_job(job);
@@ -229,11 +239,14 @@ static void step(void *self)
     if (n->disturbed)
         mesh_check(n->daemon->mesh);
     struct net_job *job = next_job(n);
-    n->dirty = n->disturbed = n->put_off = false;
+    n->dirty = n->requested = n->disturbed = n->put_off = false;
     if (!job)
         return; /* a change will wake us */
     n->running = true;
-    controller_job(n->controller, POOL_NETWORK, work, done, job);
+    if (job->is_skipped)
+        done(job);
+    else
+        controller_job(n->controller, POOL_NETWORK, work, done, job);
 }
 
 /* --- what others change ---------------------------------------------------------------------- */
@@ -284,16 +297,23 @@ static bool is_burst(struct netsync *n)
     return ++n->burst > BURST_MAX;
 }
 
+static void mark_dirty(struct netsync *n)
+{
+    n->dirty = true;
+    n->generation++;
+    wake_in(n, GATHER_MS);
+}
+
 static void on_change(void *self, uint64_t tables)
 {
     struct netsync *n = self;
     if (tables & TABLE_BIT(TABLE_EGRESS_POLICY) ||
         (tables & EGRESS_RELEVANT && store_count(n->daemon->store, TABLE_EGRESS_POLICY) > 0))
-        netsync_request(n);
+        mark_dirty(n);
     if (!(tables & RELEVANT))
         return;
     if ((tables & RELEVANT) != TABLE_BIT(TABLE_SERVICE) || !is_burst(n)) {
-        netsync_request(n);
+        mark_dirty(n);
         return;
     }
     n->put_off = true;
@@ -335,9 +355,8 @@ struct netsync *netsync_new(struct daemon *d, void (*on_applied)(struct daemon *
 
 int64_t netsync_request(struct netsync *n)
 {
-    n->dirty = true;
-    n->generation++;
-    wake_in(n, GATHER_MS);
+    n->requested = true;
+    mark_dirty(n);
     return n->generation;
 }
 

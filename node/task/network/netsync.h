@@ -3,8 +3,8 @@
  * netsync - the networks of this machine follow the store and the agents.
  *
  * Has the whole network state made (netstate.h) from the store and from the containers that are
- * here, and applies it on a thread of its own: at every change, once for many, when others
- * changed something of the kernel's network (netwatch.h), so that what they took away comes
+ * here, and applies it on a thread of its own: at each change that alters it, once for many, when
+ * others changed something of the kernel's network (netwatch.h), so that what they took away comes
  * back, and every few seconds, so that what processes of the machine listen on is left to them.
  * Loop thread.
  */

@@ -9,11 +9,13 @@
 #include "node/common/daemon.h"
 #include "node/network/dns/dns.h"
 #include "node/network/ingress/haproxy.h"
+#include "node/network/ingress/haproxy_config.h"
 #include "node/network/ingress/haproxy_sync.h"
 #include "node/network/probe/prober.h"
 #include "node/task/health/port_check.h"
 #include "node/task/health/task_sockets.h"
 #include "node/task/network/netpaths.h"
+#include "node/task/network/netstate.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/mounts/mount_probe.h"
 #include "runtime/container/oci/oci.h"
@@ -165,6 +167,51 @@ static void add_service(const struct network_state *state, const struct network_
         add_backend(state, WAY_SERVICE, 80, (struct network_backend){s->backends[i], target});
 }
 
+static void describe_publish(const struct network_publish *p, struct buf *out)
+{
+    buf_printf(out, "port %u/%u:", p->port, p->protocol);
+    for (size_t i = 0; i < p->backends_n; i++) {
+        buf_append(out, &p->backends[i].address, sizeof(struct in6_addr));
+        buf_printf(out, "%u,", p->backends[i].port);
+    }
+}
+
+/* Appends where @state sends packets. */
+static void describe_network(const struct network_state *state, struct buf *out)
+{
+    buf_printf(out, "%zu networks, %zu peers", state->networks_n, state->peers_n);
+    for (size_t i = 0; i < state->endpoints_n; i++)
+        buf_printf(out, "%s has %zu", state->endpoints[i].id, state->endpoints[i].addresses_n);
+    buf_append(out, state->remotes, state->remotes_n * sizeof(*state->remotes));
+    for (size_t i = 0; i < state->publishes_n; i++)
+        describe_publish(&state->publishes[i], out);
+    for (size_t i = 0; i < state->services_n; i++) {
+        const struct network_service *s = &state->services[i];
+        buf_append(out, &s->address, sizeof(s->address));
+        buf_append(out, s->backends, s->backends_n * sizeof(*s->backends));
+        for (size_t k = 0; k < s->splits_n; k++)
+            describe_publish(&s->splits[k], out);
+    }
+}
+
+static struct buf applied_network;
+static bool has_applied; /* since the last call of prober_on_network() */
+
+/* This follows each step of netsync. If that has left the kernel alone, the kernel must have what
+ * is worked out again from the whole state. */
+void prober_on_network(struct daemon *d)
+{
+    cleanup_buf struct buf wanted = BUF_INIT;
+    struct netstate net;
+    if (!has_applied && netstate_init(&net, d, NULL)) {
+        describe_network(&net.state, &wanted);
+        netstate_release(&net);
+        check(wanted.len == applied_network.len &&
+              memcmp(wanted.data, applied_network.data, wanted.len) == 0);
+    }
+    has_applied = false;
+}
+
 int network_apply_each(struct network_memory *memory, const struct network_state *state,
                        bool *ret_connected, struct err *err)
 {
@@ -173,8 +220,11 @@ int network_apply_each(struct network_memory *memory, const struct network_state
     const int rv = boundary_may_fail("configure the network", err);
     for (size_t i = 0; i < state->endpoints_n; i++)
         ret_connected[i] = rv == 0 && file_exists(state->endpoints[i].netns);
+    has_applied = true;
     if (rv < 0)
         return rv;
+    buf_reset(&applied_network);
+    describe_network(state, &applied_network);
     struct machine *m = &world->machines[me->machine];
     m->backends = m->served_ports = 0;
     forget_ways(false);
@@ -368,11 +418,41 @@ void dns_listen(struct dns *dns)
 
 /* --- HAProxy ---------------------------------------------------------------------------------- */
 
+/* Appends all that HAProxy would be told about @route. */
+static void describe_route(const struct route *route, struct buf *out)
+{
+    size_t n;
+    cleanup_free struct haproxy_server *servers = haproxy_config_servers(route, &n);
+    buf_puts(out, "<");
+    haproxy_config_put_route(route, 0, out);
+    haproxy_config_put_shortcut(route, 0, false, out);
+    haproxy_config_put_shortcut(route, 0, true, out);
+    haproxy_config_put_backend(route, 0, true, servers, n, out);
+    buf_puts(out, ">");
+}
+
+/* Works out everything again, and aborts if that differs in what is marked as unchanged. */
+static void check_unchanged_routes(const struct routes *routes)
+{
+    static struct buf before;
+    struct buf now = BUF_INIT;
+    const struct route *route;
+    for (size_t i = 0; (route = routes_at(routes, i)); i++) {
+        const size_t start = now.len;
+        describe_route(route, &now);
+        check(!route->is_unchanged || strstr(before.data, now.data + start));
+    }
+    check(!routes->is_unchanged || str_equal(before.data, now.data));
+    buf_release(&before);
+    before = now;
+}
+
 int haproxy_sync(const struct runtime *rt, struct haproxy_memory *memory,
                  const struct routes *routes, const struct buf *challenges,
                  struct haproxy_usage *usage, struct err *err)
 {
     (void)rt, (void)memory, (void)challenges, (void)usage;
+    check_unchanged_routes(routes);
     forget_ways(true);
     for (size_t i = 0; i < routes->shares_n; i++)
         for (size_t k = 0; k < routes->shares[i].tasks_n; k++) {

@@ -84,6 +84,45 @@ static void test_rows_one_by_one_are_those_of_the_list(void **state)
     record_free_list(&task_type, tasks, n);
 }
 
+/* Each call of store_borrow() also compares its list with the table (check_state.c). */
+static void test_borrowed_rows_stay_as_they_are_and_are_decoded_once(void **state)
+{
+    struct world *w = *state;
+    size_t n, later_n;
+    some_state(w);
+    const struct task *tasks = store_borrow(w->store, TABLE_TASK, &n);
+    assert_int_equal(place(w, "app.web", 201, 2).err.code, 0);
+    struct change_task_end end = {.task_id = tasks[7].id, .reason = "test"};
+    must(w, CHANGE_TASK_END, &end);
+    const struct task *later = store_borrow(w->store, TABLE_TASK, &later_n);
+    assert_int_equal(n, 200);
+    assert_int_equal(later_n, 201);
+    assert_int_equal(tasks[7].desired, DESIRED_RUN);
+    assert_int_equal(later[7].desired, DESIRED_END);
+    for (size_t i = 0; i < n; i++)
+        assert_int_equal(tasks[i].stack == later[i].stack, i != 7);
+    store_return(tasks);
+    store_rest(w->store);
+    assert_string_equal(later[0].stack, "app");
+    store_return(later);
+}
+
+static void test_borrowed_rows_follow_a_restore(void **state)
+{
+    struct world *w = *state;
+    cleanup_buf struct buf snapshot = BUF_INIT;
+    size_t n;
+    some_state(w);
+    store_snapshot(w->store, &snapshot);
+    assert_int_equal(place(w, "app.web", 201, 2).err.code, 0);
+    store_return(store_borrow(w->store, TABLE_TASK, &n));
+    assert_int_equal(n, 201);
+    assert_int_equal(store_restore(w->store, snapshot.data, snapshot.len, &(struct err){0}), 0);
+    assert_int_equal(store_restore(w->twin, snapshot.data, snapshot.len, &(struct err){0}), 0);
+    store_return(store_borrow(w->store, TABLE_TASK, &n));
+    assert_int_equal(n, 200);
+}
+
 static int try_restore(struct store *store, const struct buf *bytes)
 {
     struct err err = {0};
@@ -586,6 +625,8 @@ int main(void)
         TEST(test_a_remembered_refusal_keeps_its_reason),
         TEST(test_a_store_that_rested_goes_on_alike),
         TEST(test_rows_one_by_one_are_those_of_the_list),
+        TEST(test_borrowed_rows_stay_as_they_are_and_are_decoded_once),
+        TEST(test_borrowed_rows_follow_a_restore),
         TEST(test_a_damaged_snapshot_leaves_the_old_state),
         TEST(test_a_database_that_is_no_state_is_refused),
         TEST(test_a_repeated_request_gets_its_first_result),

@@ -23,7 +23,8 @@ static struct daemon d;
 static struct member_parts member_parts;
 static struct task_parts task_parts;
 static struct netsync *netsync;
-static int reads; /* of the state */
+static int reads;         /* of the state */
+static uint32_t vxlan_id; /* in it */
 static const struct agent_view *agents;
 
 const struct agent_view *reconcile_agents(const struct reconcile *r)
@@ -46,7 +47,7 @@ bool reconcile_has_read(const struct reconcile *r)
 bool netstate_init(struct netstate *net, struct daemon *daemon, const struct netpaths *paths)
 {
     (void)daemon, (void)paths;
-    *net = (struct netstate){.ipv6 = network_has_ipv6()};
+    *net = (struct netstate){.ipv6 = network_has_ipv6(), .state.vxlan_id = vxlan_id};
     reads++;
     return true;
 }
@@ -67,14 +68,21 @@ static uint64_t due_in(void)
     return (uint64_t)controller_due_in_ms(netsync->controller);
 }
 
-/* Time passes until the timer is due; the job runs and ends. */
-static void run_next_job(void)
+/* Time passes until the timer is due. Returns true if a job has run then. */
+static bool take_next_step(void)
 {
     d.loop.time += due_in();
     controller_rest(netsync->controller);
     step(netsync);
-    check(running);
+    if (!running)
+        return false;
     done(steal(&running));
+    return true;
+}
+
+static void run_next_job(void)
+{
+    assert_true(take_next_step());
 }
 
 static int set_up(void **state)
@@ -113,7 +121,7 @@ static void a_burst_of_changes_of_services_shares_a_later_job(void **state)
     for (int i = 0; i < BURST_MAX; i++) {
         controllers_on_change(&d, TABLE_BIT(TABLE_SERVICE));
         assert_int_equal(due_in(), GATHER_MS);
-        run_next_job();
+        take_next_step();
     }
     controllers_on_change(&d, TABLE_BIT(TABLE_SERVICE));
     assert_int_equal(due_in(), PUT_OFF_MS);
@@ -131,6 +139,31 @@ static void an_idle_member_reads_the_state_once(void **state)
     init_cluster(*state);
     run_next_job();
     assert_int_equal(reads, 2);
+}
+
+static void only_a_change_that_alters_the_network_gets_a_job(void **state)
+{
+    init_cluster(*state);
+    controllers_on_change(&d, TABLE_BIT(TABLE_TASK));
+    assert_false(take_next_step());
+    assert_int_equal(netsync_applied_index(netsync), store_index(d.store));
+    vxlan_id++;
+    controllers_on_change(&d, TABLE_BIT(TABLE_TASK));
+    assert_true(take_next_step());
+    netsync_request(netsync);
+    controllers_on_change(&d, TABLE_BIT(TABLE_TASK));
+    assert_true(take_next_step());
+}
+
+static void changes_without_a_job_do_not_put_off_the_routine_one(void **state)
+{
+    (void)state;
+    const uint64_t began = d.loop.time;
+    do {
+        assert_true(d.loop.time < began + NETSYNC_MEND_MS);
+        controllers_on_change(&d, TABLE_BIT(TABLE_TASK));
+    } while (!take_next_step());
+    assert_int_equal(d.loop.time, began + NETSYNC_MEND_MS);
 }
 
 static void a_long_turn_leaves_the_job_to_the_next(void **state)
@@ -186,6 +219,8 @@ int main(void)
         TEST(requests_that_keep_coming_do_not_put_the_job_off),
         TEST(a_burst_of_changes_of_services_shares_a_later_job),
         TEST(an_idle_member_reads_the_state_once),
+        TEST(only_a_change_that_alters_the_network_gets_a_job),
+        TEST(changes_without_a_job_do_not_put_off_the_routine_one),
         TEST(a_long_turn_leaves_the_job_to_the_next),
         TEST(a_container_removed_during_the_job_is_no_network_error),
     };
