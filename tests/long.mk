@@ -68,6 +68,9 @@ LONG_runtime = $(call scripts,e2e/docker/docker_streams fault/rules fault/runtim
 SCRIPT_PARTS = $(foreach part,$(LONG_PARTS),$(if $(LONG_$(part)),$(part)))
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
+# The scripts of these parts mostly wait for daemons, so they run beside the parts that keep the processors busy.
+BESIDE = $(filter-out $(GROUP_guests) release macos sleep,$(SCRIPT_PARTS))
+
 # Two guests keep two processors busy.
 long-drbd long-kernel long-kubeadm: export CHECK_JOBS = 1
 
@@ -106,10 +109,10 @@ FROM_ANY_RELEASE = $(call scripts,e2e/machines/upgrade e2e/cluster/level e2e/ima
 .PHONY: check-long check-long-status check-long-verdict $(GROUPS:%=check-long-%) $(LONG_PARTS:%=check-long-%) $(LONG_PARTS:%=long-%)
 
 check-long:
-	@tests/long.sh $(if $(TURN),turn $(TURN),resume) $(LONG_PARTS)
+	@BESIDE="$(BESIDE)" tests/long.sh $(if $(TURN),turn $(TURN),resume) $(LONG_PARTS)
 
 $(GROUPS:%=check-long-%): check-long-%:
-	@tests/long.sh resume $(GROUP_$*)
+	@BESIDE="$(BESIDE)" tests/long.sh resume $(GROUP_$*)
 
 check-long-status check-long-verdict: check-long-%:
 	@tests/long.sh $* $(LONG_PARTS)

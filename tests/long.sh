@@ -3,13 +3,16 @@
 # Run the parts of long.mk, and keep the last result of each in tests/long_results.
 #
 #   long.sh run PART...       run these
-#   long.sh resume PART...    run those that have not passed on this product code, the stalest first
+#   long.sh resume PART...    run those that have not passed on this product code, the stalest first. Those that are
+#                             also in $BESIDE run at the same time as the others, in a clone
 #   long.sh status PART...    list them in that order
 #   long.sh verdict PART...   fail unless the committed results say that all have passed on the committed product code
 #   long.sh turn N PART...    run the Nth, counting round and round
 cd "$(dirname "$0")/.." || exit 2
 git() { command git -c safe.directory='*' "$@" 2>/dev/null; }
 RESULTS=tests/long_results
+# A clone records its results in the work tree that it was made from.
+recorded=${LONG_WORK_TREE:-.}/$RESULTS
 # These variables say where to find something. Any other one might shorten a test.
 NEUTRAL='PATH|HOME|TERM|LANG|TMPDIR|CC|CCACHE_.*|ZIG|V|TURN|LAB_SUFFIX|DEBIAN_.*MIRROR|.*_proxy|.*CERT.*|.*_CAINFO|.*_CA_BUNDLE'
 NEUTRAL+='|(NPM|COREPACK|CONDA|MAMBA)_.*|CRITEST|PUBLISHED_APPS|KUBERNETES_SAMPLE|GITEA_(CHART|SOURCE)|(DOKPLOY|COOLIFY)_CATALOG'
@@ -28,9 +31,9 @@ overrides() { grep -oP '(?<=^| )\w+(?=:?=)' <<<"${MAKEFLAGS:-}" | grep -vixE "$N
 record() { # record PART OUTCOME MINUTES
     local rows
     flock 9
-    rows=$({ grep -sv -e '^#' -e "^$1 " $RESULTS; printf '%-12s %-7s %-13s %-18s %s\n' "$1" "$2" "$(product)" "$(date -u +%FT%RZ)" "$3"; } | LC_ALL=C sort)
-    printf '%s\n' '# part       result  product code  end                minutes' "$rows" >$RESULTS
-} 9<tests
+    rows=$({ grep -sv -e '^#' -e "^$1 " "$recorded"; printf '%-12s %-7s %-13s %-18s %s\n' "$1" "$2" "$(product)" "$(date -u +%FT%RZ)" "$3"; } | LC_ALL=C sort)
+    printf '%s\n' '# part       result  product code  end                minutes' "$rows" >"$recorded"
+} 9<"${recorded%/*}"
 
 run() { # run PART...
     local part outcome before began environment name failed=()
@@ -50,6 +53,29 @@ run() { # run PART...
         fi
     done
     [ ${#failed[@]} = 0 ] || { echo "failed: ${failed[*]}"; return 1; }
+}
+
+# Two makes in one work tree would write the same files, so the second lane has a clone.
+run_in_two_lanes() { # run_in_two_lanes PART...
+    local part first=() second=() status=0
+    for part; do
+        if [[ " ${BESIDE:-} " == *" $part "* ]]; then second+=("$part"); else first+=("$part"); fi
+    done
+    if [ ${#first[@]} = 0 ] || [ ${#second[@]} = 0 ] || ! is_committed; then
+        run "$@"
+        return
+    fi
+    clone=$(mktemp -d -p /var/tmp) && chmod 755 "$clone" && git clone -q . "$clone" || return 2
+    # A background job would ignore Ctrl-C.
+    LONG_WORK_TREE=$PWD LAB_SUFFIX=${LAB_SUFFIX:-}b env --default-signal=INT "$clone/tests/long.sh" run "${second[@]}" &
+    run "${first[@]}" || status=1
+    if wait $!; then
+        rm -rf "$clone"
+    else
+        echo "the logs of ${second[*]} are in $clone/build/logs"
+        status=1
+    fi
+    return $status
 }
 
 # Reads results, and prints "PART STATE", the stalest first. What has failed on this code follows the others, so that it
@@ -76,7 +102,7 @@ resume)
     is_committed || DONE='^$'
     mapfile -t due < <(status "$@" | grep -v "$DONE" | cut -d' ' -f1)
     echo "${#due[@]} of $# parts are due: ${due[*]}"
-    run "${due[@]}"
+    run_in_two_lanes "${due[@]}"
     ;;
 verdict)
     passed=$(git show HEAD:./$RESULTS | states "$@")

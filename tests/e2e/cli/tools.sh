@@ -89,5 +89,12 @@ test_case "a variable of make shortens a run" prints '^ran e10' make by-make CUT
 test_case "that run is not recorded either" prints 'has no result' tests/long.sh status e
 test_case "the environment cannot shorten a run" equal "$(CUTS=10 ran run e)" e
 test_case "turns go round" equal "$(ran turn 4 a b c) $(ran turn 5 a b c) $(ran turn 6 a b c)" "b c a"
+
+# Each of the two parts ends only when it has seen the other one begin.
+# shellcheck disable=SC2016
+printf 'long-x long-y: long-%%:\n\t@touch %s/began-$*; timeout 60 sh -c "until ls %s/began-x %s/began-y; do sleep 0.1; done"\n' \
+    "$LAB_RUN" "$LAB_RUN" "$LAB_RUN" >>Makefile && commit
+test_case "parts that mostly wait run beside the others" env BESIDE=y tests/long.sh resume x y
+test_case "the results of both are recorded" outputs 2 grep -c '^[xy] *passed' tests/long_results
 test_case "release-tag asks for the verdict" says '^never +has no result' make -C "$top" release-tag LONG_PARTS=never
 finish
