@@ -30,7 +30,7 @@ test_case "the level is still the old one" level_is "$previous_level"
 WHERRY=$current
 daemon_stop 3
 daemon_start 3
-test_case "the level rises with the witness" await 60 "the new level" level_is $((previous_level + 1))
+test_case "the level rises with the witness" await 60 "the new level" level_is "$current_level"
 runs_on() { settles && [ -n "$before" ] && [ "$(started_at)" = "$before" ]; }
 test_case "the database has not been restarted" runs_on
 test_case "status says that all is well" await 30 "a good status" w 3 status
