@@ -11,6 +11,12 @@
  * A "device" is the block device /dev/drbdN through which a copy is used, and @minor is that N. The
  * "peer" is the node with the other copy.
  *
+ * Version 9 would take four things. drbd_status.c and the helper must stop reading /proc/drbd,
+ * which no longer lists devices. drbd.c needs node IDs, new-peer and new-path, and must turn auto-
+ * promote off. Existing v08 metadata must be converted, one copy at a time. Finally, the model of
+ * when a primary goes on alone (tests/sim/drbd_model.h) must be checked against that version, also
+ * for a mixed pair.
+ *
  * What a restarted daemon must know of a device is in RUN_DIR/drbd. Functions that change a device
  * block, and run one at a time, even if a killed daemon has left one of these tools running. Any
  * thread.

@@ -6,6 +6,26 @@
  * confirmed, and which counts from when it asked. A leader gives none to a node that is down or
  * gone, so that all are over a lease's time after the leader saw it so, whichever leader gave them.
  * Until then a slot whose former task was not seen to end stays empty.
+ *
+ * With leases of length L, this is the argument that two tasks of a slot never overlap:
+ *
+ *   1. At time T on its boot clock, node N asks whether there is a leader. When the answer arrives,
+ *      a majority has confirmed some leader X after T. N may run the task until T + L on its own
+ *      clock. The task's shim knows that deadline too, and has the kernel kill the task then,
+ *      whatever the daemon does.
+ *   2. The current leader Y does not answer a node that its state marks as down or removed. Let D
+ *      be the time at which Y, as the leader, first saw N marked that way. Any lease that Y
+ *      confirmed was requested before D.
+ *   3. Any lease that an earlier leader X confirmed was requested before Y was elected. The
+ *      majority that confirmed X and the majority that elected Y share a node, and that node
+ *      confirmed X first, because afterwards it rejects X's term. So this lease was requested
+ *      before D too.
+ *   4. Every lease of N therefore ends before D + L, or before D + 1.02 L if each clock may be off
+ *      by 1 %. Y places the task again half a second after that. Until then, the old task's row
+ *      stays in the state, even if its node is removed.
+ *
+ * Leases are never written to the log. A node that wakes from a pause still has its old T, so its
+ * lease has expired.
  */
 #ifndef WHERRY_SCHEDULER_FAILOVER_SINGLE_H
 #define WHERRY_SCHEDULER_FAILOVER_SINGLE_H

@@ -8,6 +8,9 @@
 # apply, and --build stops before the runs. The checkout's sources are never changed. Each fault's binary stays in
 # build/planted/NAME, so that you can replay a seed.
 #
+# Choose a new fault from the guarantees without looking at the checks, and make sure that no second guard masks it. If a patch
+# no longer applies, make the same mistake in the new code, and replace the diff with that of 'git diff -U1'.
+#
 #   PLANTED_SECONDS=300   the CPU time for each fault
 #   PLANTED_BASELINE=0    do not check first that the unchanged product runs for as long without a violation
 #   CHECK_JOBS=N          how many run at once; the default is the number of cores
