@@ -129,6 +129,7 @@ installedkubeadm() {
         test_case "'kubeadm reset' leaves no scope and no process" reset_node
     else
         test_case "the control plane works" false
+        { tail -n 10 /var/log/pods/*/*/*.log; journalctl -o cat -n 15 -u kubelet -u etcd; } 2>&1 | cut -c1-300 | sed 's/^/# /'
     fi
     journalctl -o cat -u wherry-cri | grep -v ' INFO \|^cri: sandbox' | tail -15 | sed 's/^/# /'
     echo DONE
