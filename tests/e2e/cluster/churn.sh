@@ -157,5 +157,6 @@ for n in 1 2 3; do
     test_case "the memory of n$n is within 1.5 times its idle size" is_small $n
 done
 for what in "${HELD[@]}"; do test_case "no $what are left behind" nothing_left "$what"; done
+[ $failed = 0 ] || grep -rao '[[:print:]]\{8,\}' "$LAB_DATA"/*/storage | sed 's/^/     | /' # these files are named by a digest
 test_case "status says that all is well" w 1 status
 finish
