@@ -12,6 +12,7 @@
 #include "runtime/volume/volumes_disk.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 
 enum {
     SETTLE_MS = 3000,
@@ -20,6 +21,7 @@ enum {
 
 /* Held from reading a record to writing it, and never during a call on a user's path. */
 static pthread_mutex_t records_lock = PTHREAD_MUTEX_INITIALIZER;
+static atomic_uint removals; /* calls of storage_identity_forget(), counted under the lock */
 
 char *storage_identity_path(const struct runtime *rt, const char *key)
 {
@@ -204,20 +206,27 @@ static int observe(const struct runtime *rt, const struct storage_use *use, enum
                    int inotify_fd, struct err *err)
 {
     cleanup_free char *path = storage_identity_path(rt, use->key);
-    struct directory_probe found;
-    int rv = probe(path, &found, err);
-    if (rv < 0)
-        return rv;
-    if (occasion == ON_SURVEY &&
-        (found.kind == PROBED_MISSING || find_problem(rt, use, path, &found)))
-        return 0;
-    bool has_data = found.kind == PROBED_DIRECTORY
-                        ? directory_has_data(path, inotify_fd)
-                        : found.kind == PROBED_FILE && found.size_bytes > 0;
-    pthread_mutex_lock(&records_lock);
-    rv = put_record(rt, use, &found, has_data, occasion, err);
-    pthread_mutex_unlock(&records_lock);
-    return rv;
+    for (;;) {
+        const unsigned removals_before = removals;
+        struct directory_probe found;
+        int rv = probe(path, &found, err);
+        if (rv < 0)
+            return rv;
+        if (occasion == ON_SURVEY &&
+            (found.kind == PROBED_MISSING || find_problem(rt, use, path, &found)))
+            return 0;
+        bool has_data = found.kind == PROBED_DIRECTORY
+                            ? directory_has_data(path, inotify_fd)
+                            : found.kind == PROBED_FILE && found.size_bytes > 0;
+        pthread_mutex_lock(&records_lock);
+        /* The storage may have been removed meanwhile, and must not get its record back. */
+        const bool is_outdated = occasion == ON_SURVEY && removals != removals_before;
+        if (!is_outdated)
+            rv = put_record(rt, use, &found, has_data, occasion, err);
+        pthread_mutex_unlock(&records_lock);
+        if (!is_outdated)
+            return rv;
+    }
 }
 
 void storage_identity_note(const struct runtime *rt, const struct storage_use *use)
@@ -342,6 +351,7 @@ int storage_identity_forget(const struct runtime *rt, const char *key, bool mark
     cleanup_of(identity_record) struct identity_record record = {.key = str_copy(key),
                                                                  .removed = true};
     pthread_mutex_lock(&records_lock);
+    removals++;
     bool known = identity_record_load(rt, key, &old);
     int rv = (known || marked) && !old.removed ? identity_record_save(rt, &record, err) : 0;
     pthread_mutex_unlock(&records_lock);

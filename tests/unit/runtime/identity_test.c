@@ -15,6 +15,7 @@
 #include <sys/inotify.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -237,6 +238,38 @@ static void removed_storage_starts_empty_and_leaves_no_record(void **state)
     assert_false(identity_record_load(&rt, path, &record));
 }
 
+static bool removes_when_watched;
+
+/* A survey calls this after it has found the directory, and before it writes the record. */
+int inotify_add_watch(int fd, const char *name, uint32_t mask)
+{
+    struct err err;
+    if (removes_when_watched) {
+        removes_when_watched = false;
+        assert_int_equal(file_remove_tree("disk/db", NULL), 0);
+        assert_int_equal(storage_identity_forget(&rt, path, false, &err), 0);
+    }
+    return (int)syscall(SYS_inotify_add_watch, fd, name, mask);
+}
+
+static void storage_that_is_removed_during_a_survey_leaves_no_record(void **state)
+{
+    cleanup_close int inotify_fd = inotify_init1(IN_CLOEXEC);
+    (void)state;
+    for (int is_recorded = 0; is_recorded <= 1; is_recorded++) {
+        cleanup_of(identity_record) struct identity_record record = {0};
+        if (is_recorded) {
+            make_dir("disk/db");
+            storage_identity_note(&rt, &use);
+        }
+        removes_when_watched = true;
+        storage_identity_survey(&rt, &use, inotify_fd);
+        assert_false(removes_when_watched);
+        storage_identity_purge(&rt, path);
+        assert_false(identity_record_load(&rt, path, &record));
+    }
+}
+
 static void a_long_path_does_not_push_the_way_out_of_the_message(void **state)
 {
     (void)state;
@@ -326,6 +359,7 @@ int main(void)
         TEST(a_temporary_directory_is_not_expected_after_a_reboot),
         TEST(an_unfinished_restore_keeps_containers_waiting),
         TEST(removed_storage_starts_empty_and_leaves_no_record),
+        TEST(storage_that_is_removed_during_a_survey_leaves_no_record),
         TEST(a_long_path_does_not_push_the_way_out_of_the_message),
         TEST(a_record_comes_out_of_the_reserve),
         TEST(a_missed_record_counts_and_is_written_once_there_is_room),
