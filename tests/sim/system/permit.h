@@ -32,6 +32,7 @@
     X(LOST_NODE, "A node that has counted as lost stops the tasks")                                \
     X(NO_LEASE, "A [single service]")                                                              \
     X(BACKUP_STOP, "A service is paused for a moment for its backup")                              \
+    X(LATE_CUT, "A task that has got its stop signal still stops if")                              \
     X(NEW_QUOTA, "A stack keeps the tasks that it had when its quota was set")                     \
     X(OVERTAKEN, "The cluster may change in between")                                              \
     X(PLACED_LATER, "If a task first has to wait for a dependency")

@@ -121,9 +121,11 @@ static void judge_stop(const struct box *b, struct permit_object who, int exit_c
     if (!b->serves || b->asleep_run == b->run || b->unready_run == b->run ||
         machine_is_in_shutdown(b->machine) || permit_find(PERMIT(ASKED_STOP), who))
         return;
-    if (b->relief && b->relief->lost_run == b->relief_run)
-        return; /* the signal came first, and then the power cut that ended the other task */
-    if (violates(CHECK_UNASKED_STOP, is_left_available(b, who), permit_find(exceptions, who)))
+    const struct permit *permit = permit_find(exceptions, who);
+    const struct permit late_cut = {.kind = PERMIT_LATE_CUT, .object = who};
+    if (!permit && b->relief && b->relief->lost_run == b->relief_run)
+        permit = &late_cut; /* the signal came first, and then the power cut of the other task */
+    if (violates(CHECK_UNASKED_STOP, is_left_available(b, who), permit))
         violation("stops-last-task-unasked", "%s of %s on n%d is stopped, and no other task serves",
                   b->id, b->does.service, b->machine + 1);
 }
