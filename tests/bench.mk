@@ -109,8 +109,10 @@ bench-growth: deps
 	$(MAKE) optimized
 	$(SHIPPED) tests/bench/growth.sh
 
+# The old list goes first: Valgrind finds no source files for the functions that it moves out of the section .text.
 idle-functions: deps
 	$(call install,valgrind)
+	: >deploy/compile/idle_functions
 	$(MAKE) optimized
 	$(SHIPPED) tests/bench/idle_functions.sh
 

@@ -31,11 +31,11 @@ watch() { # watch NAME
     tell --instr=on && tell --zero && sleep 65 && tell --dump && cat "$work"/*.out.1 >"$work/$1" && rm "$work"/*.out.1
 }
 
-# Callgrind names the file of a function's first instruction, which may be an inlined one, or none. So ask the objects.
+# Callgrind names the file of a function's first instruction, which may be an inlined one. So ask the objects.
 called_in() { # called_in NAME
     awk 'NR == FNR {if (sub(/^fn=/, "")) {sub(/['\''.].*/, ""); called[source " " $0]; any[$0]} else if (sub(/^fl=(.*\/\.\/|\.\/)?/, "")) source = $0; next}
         {sub(/\.o:.*/, ".c", $1); sub(/^\.\//, "", $1); sub(/\..*/, "", $3)}
-        $2 == "T" ? $3 in any : $2 == "t" && (($1 " " $3) in called || ("??? " $3) in called) {print $1, $3}' \
+        $2 == "T" ? $3 in any : $2 == "t" && ($1 " " $3) in called {print $1, $3}' \
         "$work/$1" <(cd "${WHERRY%/bin/*}" && find . -name '*.o' ! -path './runtime/cri/*' -exec nm -A --defined-only {} +) | sort -u
 }
 
