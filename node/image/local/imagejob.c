@@ -107,7 +107,10 @@ static void work_prune(struct image_job *j)
     }
     if (image_prune(j->runtime, j->flags, j->dry_run, &pruned, &j->err) < 0)
         return;
-    j->names = steal(&pruned.images);
+    /* A finished job is kept. The originals are scattered, and each would keep a page in use. */
+    j->names = mem_alloc(pruned.n + 1, sizeof(*j->names));
+    for (size_t i = 0; i < pruned.n; i++)
+        j->names[i] = str_copy(pruned.images[i]);
     j->bytes = pruned.bytes + (j->flags & PRUNE_NAMED ? builder_prune(j->runtime, j->dry_run) : 0);
     image_pruned_release(&pruned);
 }
