@@ -173,8 +173,9 @@ void compose_warn_at(struct compose_errors *errs, const char *file, int line, co
 void compose_tree_report(struct compose_errors *errs, bool error, const struct yaml *at,
                          const char *subject, const char *fmt, va_list args)
 {
+    const struct compose_file *file = at->source;
     cleanup_buf struct buf b = BUF_INIT;
-    put_place(&b, file_at(at)->name, at->line, at->column);
+    put_place(&b, file->name, at->line, at->column);
     /* Messages that differ only in their subject are no repetitions here. */
     struct compose_note note = {
         .line = at->line, .column = at->column, .message_at = b.len, .format = fmt};
