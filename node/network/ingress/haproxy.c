@@ -277,6 +277,19 @@ pid_t haproxy_start(const struct runtime *rt, pid_t old, struct err *err)
     return pid ? pid : err_set(err, ERR_FAILED, "HAProxy exited immediately after starting");
 }
 
+void haproxy_finish_start(const struct runtime *rt)
+{
+    cleanup_buf struct buf config = BUF_INIT;
+    const char *name = haproxy_read(rt, "control.cfg", &config)
+                           ? strstr(str_or_empty(config.data), "control-")
+                           : NULL;
+    if (!name)
+        return;
+    cleanup_free char *control = haproxy_path(rt, "control");
+    cleanup_free char *fresh = str_printf("%s-%d", control, atoi(name + strlen("control-")));
+    rename(fresh, control);
+}
+
 int haproxy_remove(const struct runtime *rt, struct err *err)
 {
     cleanup_free char *folder = haproxy_path(rt, ""), *group = group_of(rt);

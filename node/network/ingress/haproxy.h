@@ -47,6 +47,10 @@ int haproxy_prepare(const struct runtime *rt, struct err *err);
  * If the start fails, @old keeps serving. */
 pid_t haproxy_start(const struct runtime *rt, pid_t old, struct err *err);
 
+/* Make the process of the last start reachable, in case the daemon died during haproxy_start().
+ * Call this only if haproxy_pid() finds none. */
+void haproxy_finish_start(const struct runtime *rt);
+
 /* End all HAProxy processes and remove the directory. Also succeeds if neither exists. */
 int haproxy_remove(const struct runtime *rt, struct err *err);
 

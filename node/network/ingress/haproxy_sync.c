@@ -334,6 +334,10 @@ static int sync_all(const struct sync *s, struct haproxy_memory *memory, struct 
     cleanup_backends struct haproxy_backends backends;
     haproxy_backends_init(&backends, s->rt);
     pid_t pid = haproxy_pid(s->rt, err);
+    if (pid == 0) {
+        haproxy_finish_start(s->rt);
+        pid = haproxy_pid(s->rt, err);
+    }
     bool known = pid > 0 && pid == backends.pid;
     memory->is_trusted &= known && pid == memory->pid;
     bool fits = known && strcmp(backends.front, s->front_mark) == 0;

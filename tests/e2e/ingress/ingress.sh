@@ -246,6 +246,11 @@ soon w 1 scale blog.web=0
 test_case "the next daemon feeds it: no task, 503" soon answers "^retry-after: 5" 1 https://news.test/
 test_case "the 503 page says that no task runs" answers "no running task" 1 https://news.test/
 test_case "in the same process" test "$(proxy_pid 1)" = "$pid"
+daemon_kill 1
+mv "$LAB_RUN/1/ingress"/{control,"$(grep -o 'control-[0-9]*' "$LAB_RUN/1/ingress/control.cfg")"}
+daemon_start 1
+is_same_process() { [ "$(proxy_pid 1)" = "$pid" ]; }
+test_case "so it does if the daemon died before it had renamed the new process's socket" soon is_same_process
 rm "$LAB_RUN/1/ingress/control"
 w 1 scale blog.web=1 >/dev/null
 test_case "one that is out of reach is replaced" soon status_is 200 1 https://news.test/
