@@ -23,7 +23,10 @@ static const char *explain(const char *path, const char *state, const char *serv
         return "the request is malformed, or its URL and headers " TOO_LARGE;
     if (str_starts(state, "PH"))
         return "the response is malformed, " BAD_HEADERS;
-    if (str_ends(server, HAPROXY_RELAY_FAILED) || str_starts(server, HAPROXY_RELAY_REFUSAL "="))
+    if (str_starts(server, HAPROXY_RELAY_REFUSAL "="))
+        return "the task sent no valid response; it may have just closed an idle connection, so "
+               "this route uses new connections for a minute";
+    if (str_ends(server, HAPROXY_RELAY_FAILED))
         return "the task sent no valid response, " BAD_HEADERS;
     return NULL;
 }
