@@ -21,6 +21,7 @@
 
 enum {
     POLL_MS = 100,
+    REMOVAL_POLL_MS = 25,
     STUCK_MS = 10000, /* so long it may lack a node, or its node fail to make it */
     CONFLICTS_MAX = 20,
     STATUS_NOT_RUN = 125,
@@ -336,6 +337,15 @@ static int check_name(struct cli *cli, char *title, struct err *err)
                           "%s already exists; remove it with 'wherry job rm %s'", title, title);
 }
 
+/* The user's next command may need the job's volumes. If its node is lost, the job stays longer. */
+static void await_removal(struct one_off *r)
+{
+    const int64_t until_ms = clock_boot_ms() + STUCK_MS;
+    while (check_name(r->cli, r->title, &(struct err){0}) == ERR_EXISTS &&
+           clock_boot_ms() < until_ms)
+        nanosleep(&(struct timespec){.tv_nsec = REMOVAL_POLL_MS * 1000000}, NULL);
+}
+
 /* --- the command --------------------------------------------------------------------------------
  */
 
@@ -413,10 +423,13 @@ static int run_run(struct cli *cli, const void *options, int words_n, char **wor
     if (r.was_removed)
         return rv;
     /* A job that stayed in a service's stack would run again at 'wherry restart STACK'. */
-    if ((rv == 0 || r.was_stopped) && (o->remove || service || r.withdrawn) && !detached)
+    if ((rv == 0 || r.was_stopped) && (o->remove || service || r.withdrawn) && !detached) {
         rv = remove_job(&r, rv == 0 ? err : &(struct err){0}) < 0 ? err->code : rv;
-    else if (rv == 0 && !detached && cli->exit_status != 0)
+        if (rv == 0 && !r.withdrawn)
+            await_removal(&r);
+    } else if (rv == 0 && !detached && cli->exit_status != 0) {
         mark_seen(&r);
+    }
     return rv;
 }
 

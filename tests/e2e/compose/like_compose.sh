@@ -128,6 +128,10 @@ test_case "a run outlasts a prune, and Docker's client would not prune it either
 w 1 image tag demo/busybox:1 web >/dev/null
 test_case "an image with a service's name runs as an image" exits_with 1 "add --service" run --rm web test -e /note
 test_case "run as an unknown user fails" exits_with 125 "user 'ghost' is not in" run --rm -u ghost demo/busybox:1 true
+frees_its_volume() {
+    for _ in 1 2 3 4 5; do w 1 run --rm -v scratch:/d demo/busybox:1 touch /d/x && w 1 volume rm scratch || return 1; done
+}
+test_case "run --rm returns when its volume is free" frees_its_volume
 test_case "run of a directory exits with 126" exits_with 126 "" run --rm demo/busybox:1 /etc
 kill "$router"
 finish
