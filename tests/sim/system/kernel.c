@@ -176,6 +176,14 @@ static void describe_publish(const struct network_publish *p, struct buf *out)
     }
 }
 
+static void describe_egress(const struct egress_service *service, struct buf *out)
+{
+    for (size_t layer = 0; layer < EGRESS_LAYERS; layer++)
+        buf_printf(out, "egress %s,", str_or_empty(service->rules[layer].text));
+    for (size_t i = 0; i < service->containers_n; i++)
+        buf_printf(out, "of %s,", service->containers[i]);
+}
+
 /* Appends where @state sends packets. */
 static void describe_network(const struct network_state *state, struct buf *out)
 {
@@ -183,6 +191,10 @@ static void describe_network(const struct network_state *state, struct buf *out)
     for (size_t i = 0; i < state->endpoints_n; i++)
         buf_printf(out, "%s has %zu", state->endpoints[i].id, state->endpoints[i].addresses_n);
     buf_append(out, state->remotes, state->remotes_n * sizeof(*state->remotes));
+    buf_append(out, state->identities, state->identities_n * sizeof(*state->identities));
+    buf_append(out, state->gateways, state->gateways_n * sizeof(*state->gateways));
+    for (size_t i = 0; state->egress && i < state->egress->services_n; i++)
+        describe_egress(&state->egress->services[i], out);
     for (size_t i = 0; i < state->publishes_n; i++)
         describe_publish(&state->publishes[i], out);
     for (size_t i = 0; i < state->services_n; i++) {
