@@ -8,6 +8,11 @@
 #   by-hand/APP.commands   if needed: lines such as "volume create photos", which run in by-hand/
 #   by-hand/APP.options    if needed: a line of options, such as --skip Role
 #
+# Render each chart with 'helm template APP CHART'. Two of those that docs/project/tests.md lists need more:
+#
+#   adguard-home   --set persistence.config.enabled=true,persistence.config.size=1Gi,persistence.config.accessMode=ReadWriteOnce
+#   paperless      a Secret paperless-secret with any key, in by-hand/paperless.yaml
+#
 # At least MIN_PERCENT (90) of them must plan. Set it to 0 for a directory of operators.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"

@@ -3,6 +3,7 @@
 #
 # Profiles give the lab's hosts what real machines have before Wherry comes: VPNs, firewalls, a provider's routes.
 # Every host gets those in LAB_PROFILES, also when it boots again. With LAB_PROFILES= it is an empty namespace.
+# A new profile needs a row in network/profiles.sh, which tries every path to and from a task on such hosts.
 #
 # profiles/NAME.sh names its source, and defines some of these functions. Each gets the number of a host.
 #
