@@ -407,7 +407,7 @@ static void infer(const struct backup_spec *backup, struct dump_loader *ret)
     if (!read_words(backup->dump, backup->dump_n, &words))
         return;
     const size_t first = read_environment(&words, &call);
-    if (first == words.list_n)
+    if (first >= words.list_n)
         return;
     const char *slash = strrchr(words.list[first], '/');
     call.directory = words.list[first];

@@ -103,7 +103,7 @@ static const char *find_item(const char *action, const char *object)
 static const struct service_info *find_listed(const struct service_list_reply *list,
                                               const char *name)
 {
-    for (size_t i = 0; i < list->services_n; i++)
+    for (size_t i = 0; list->services && i < list->services_n; i++)
         if (!list->services[i].removed && str_equal(list->services[i].name, name))
             return &list->services[i];
     return NULL;
@@ -123,12 +123,12 @@ static void judge_service_plan(const char *name, bool scales, const struct permi
                                                                      : "keep";
     const bool is_setting =
         str_equal(done, "keep") && str_starts(str_or_empty(find_item("update", name)), ":true");
+    const bool is_scaled = now && str_equal(done, "scale");
     const bool is_alike =
         find_item("leave", name)
-            ? str_equal(done, "keep") || (str_equal(done, "scale") && now->spec.sidecar)
-            : str_equal(done, "scale") &&
-                  (find_item("update", name) || now->spec.autoscale.max > 0 ||
-                   (now->spec.sidecar && scales));
+            ? str_equal(done, "keep") || (is_scaled && now->spec.sidecar)
+            : is_scaled && (find_item("update", name) || now->spec.autoscale.max > 0 ||
+                            (now->spec.sidecar && scales));
     if (violates(CHECK_AS_PLANNED, find_item(done, name) || is_alike || is_setting, permit))
         violation("deploy-differs-from-plan", "the plan does not say '%s %s'", done, name);
 }
