@@ -198,10 +198,9 @@ static const struct dump_option *find_option(const struct dump_option *o, const 
                                              const char **ret_value)
 {
     for (; o->name; o++) {
-        const char *rest = str_starts(word, "--") && str_starts(word + 2, o->name)
-                               ? word + 2 + strlen(o->name)
-                               : NULL;
-        if (rest && (*rest == '\0' || *rest == '='))
+        const bool has_name = str_starts(word, "--") && str_starts(word + 2, o->name);
+        const char *rest = has_name ? word + 2 + strlen(o->name) : word;
+        if (has_name && (*rest == '\0' || *rest == '='))
             *ret_value = *rest ? rest + 1 : NULL;
         else if (o->letter && word[1] == o->letter)
             *ret_value = word[2] ? word + 2 : NULL;
