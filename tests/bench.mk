@@ -109,7 +109,7 @@ bench-growth: deps
 	$(MAKE) optimized
 	$(SHIPPED) tests/bench/growth.sh
 
-# The old list goes first: Valgrind finds no source files for the functions that it moves out of the section .text.
+# Empty the list first: the linker moves its functions out of .text, and Valgrind then finds no source files for them.
 idle-functions: deps
 	$(call install,valgrind)
 	: >deploy/compile/idle_functions

@@ -250,7 +250,7 @@ daemon_kill 1
 mv "$LAB_RUN/1/ingress"/{control,"$(grep -o 'control-[0-9]*' "$LAB_RUN/1/ingress/control.cfg")"}
 daemon_start 1
 is_same_process() { [ "$(proxy_pid 1)" = "$pid" ]; }
-test_case "so it does if the daemon died before it had renamed the new process's socket" soon is_same_process
+test_case "the next daemon keeps an HAProxy whose socket the last one had not renamed yet" soon is_same_process
 rm "$LAB_RUN/1/ingress/control"
 w 1 scale blog.web=1 >/dev/null
 test_case "one that is out of reach is replaced" soon status_is 200 1 https://news.test/
