@@ -337,13 +337,19 @@ static int check_name(struct cli *cli, char *title, struct err *err)
                           "%s already exists; remove it with 'wherry job rm %s'", title, title);
 }
 
-/* The user's next command may need the job's volumes. If its node is lost, the job stays longer. */
+/* The user's next command may need the job's volumes. */
 static void await_removal(struct one_off *r)
 {
     const int64_t until_ms = clock_boot_ms() + STUCK_MS;
-    while (check_name(r->cli, r->title, &(struct err){0}) == ERR_EXISTS &&
-           clock_boot_ms() < until_ms)
+    while (check_name(r->cli, r->title, &(struct err){0}) == ERR_EXISTS) {
+        if (clock_boot_ms() >= until_ms) {
+            cli_warn(
+                "%s is still being removed, and uses its volumes until then; see 'wherry ps %s'",
+                r->title, r->title);
+            return;
+        }
         nanosleep(&(struct timespec){.tv_nsec = REMOVAL_POLL_MS * 1000000}, NULL);
+    }
 }
 
 /* --- the command --------------------------------------------------------------------------------
@@ -443,7 +449,8 @@ const struct command command_run = {
                "name and leave it running.\n\n"
                "The command runs as a single-task job in the stack 'run'. It shows up in\n"
                "'wherry job ls' and 'wherry logs' until you remove it with 'wherry job rm' or\n"
-               "--rm. If its node is lost, it restarts on another node.\n\n"
+               "--rm, which waits up to 10 seconds for the removal. If its node is lost, it\n"
+               "restarts on another node.\n\n"
                "It uses that stack's network, unless --network names another. Give networks and\n"
                "volumes by their full names, as listed by 'wherry network ls' and 'volume ls'.\n\n"
                "Next to a Compose file, a SERVICE of it runs as with 'docker compose run': in its\n"
