@@ -24,8 +24,8 @@ static const char *explain(const char *path, const char *state, const char *serv
     if (str_starts(state, "PH"))
         return "the response is malformed, " BAD_HEADERS;
     if (str_starts(server, HAPROXY_RELAY_REFUSAL "="))
-        return "the task sent no valid response; it may have just closed an idle connection, so "
-               "this route uses new connections for a minute";
+        return "the task sent no valid response, so this route uses new connections for a minute; "
+               "it may have just closed an idle connection, " BAD_HEADERS;
     if (str_ends(server, HAPROXY_RELAY_FAILED))
         return "the task sent no valid response, " BAD_HEADERS;
     return NULL;
