@@ -113,8 +113,7 @@ bench-growth: deps
 idle-functions: deps
 	$(call install,valgrind)
 	: >deploy/compile/idle_functions
-	$(MAKE) optimized
-	$(SHIPPED) tests/bench/idle_functions.sh
+	$(MAKE) optimized && $(SHIPPED) tests/bench/idle_functions.sh || { git checkout deploy/compile/idle_functions; false; }
 
 .PHONY: bench-usage
 bench-usage: deps-test
