@@ -182,12 +182,16 @@ static void check_other_service(struct volume_finder volumes, const struct datas
         return;
     const bool is_heir = str_equal(task->stack, theirs->stack) && theirs->desired == DESIRED_END &&
                          write_rule_is_heir(other->service, task->service);
+    /* The deploy that removed an heir may have given the storage back to the one it waited for. */
+    const bool is_withdrawn =
+        claim->service->removed && task->run == 0 && !outlasts_start(other, claim);
     /* Only one of two tasks that have not started may wait for the other. A task that has run
      * beside a service need not wait for that one's removal. */
     const bool must_wait =
         other->service->removed || is_heir
             ? task->run == 0
-            : (passes_to(volumes, other, claim) && theirs->state != TASK_WAITING) ||
+            : ((is_withdrawn || passes_to(volumes, other, claim)) &&
+               theirs->state != TASK_WAITING) ||
                   (str_equal(task->stack, theirs->stack) && passes_to(volumes, claim, other));
     if (must_wait)
         refuse_write(answer, WRITE_OTHER_SERVICE, "%s.%s %s %s", theirs->stack, theirs->service,

@@ -86,6 +86,35 @@ static void an_old_task_waits_for_a_service_that_has_come_back(void **state)
                      WRITE_OTHER_SERVICE);
 }
 
+/* One deploy gives the path of db to heir. The next one gives it back and removes heir, while the
+ * first task of db still runs. */
+static void a_removed_service_does_not_start_beside_the_writer_that_it_waited_for(void **state)
+{
+    struct world *w = *state;
+    struct mount_spec mount = {.kind = MOUNT_BIND, .source = "/srv/data", .target = "/data"};
+    const struct spec writer = {.mounts = &mount, .mounts_n = 1};
+    const struct service db = {
+        .id = 1, .stack = "app", .name = "db", .revision = 3, .spec = writer};
+    const struct service heir = {
+        .id = 2, .stack = "app", .name = "heir", .revision = 1, .spec = writer, .removed = true};
+    struct task old = {.id = 3,
+                       .service_id = 1,
+                       .stack = "app",
+                       .service = "db",
+                       .revision = 1,
+                       .node_id = 1,
+                       .state = TASK_RUNNING};
+    const struct task new = {
+        .id = 4, .service_id = 2, .stack = "app", .service = "heir", .revision = 1, .node_id = 1};
+    const struct write_claim claims[] = {{&new, &writer, &heir, NULL, 0},
+                                         {&old, &writer, &db, NULL, 0}};
+    init_cluster(w);
+    assert_int_equal(write_rule_ask_store(w->store, claims, claims + 1, 1).refusal,
+                     WRITE_OTHER_SERVICE);
+    old.state = TASK_WAITING; /* then it waits for heir, and only one of them may wait */
+    assert_int_equal(write_rule_ask_store(w->store, claims, claims + 1, 1).refusal, WRITE_ALLOWED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -94,6 +123,9 @@ int main(void)
         cmocka_unit_test(a_new_task_does_not_start_where_a_host_path_has_lost_its_home),
         cmocka_unit_test_setup_teardown(an_old_task_waits_for_a_service_that_has_come_back,
                                         world_setup, world_teardown),
+        cmocka_unit_test_setup_teardown(
+            a_removed_service_does_not_start_beside_the_writer_that_it_waited_for, world_setup,
+            world_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
