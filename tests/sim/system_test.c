@@ -158,6 +158,16 @@ static double cpu_seconds(void)
            (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec) / 1e6;
 }
 
+static void print_kinds(const struct tally *tally)
+{
+    for (size_t i = 0; i < tally->n; i++) {
+        printf("%s in %d runs, first with seed %" PRIu64 ": ",
+               find_known(&tally->kinds[i].first) ? "known" : "NEW", tally->kinds[i].runs,
+               tally->kinds[i].seed);
+        print_finding(&tally->kinds[i].first);
+    }
+}
+
 static void run_seeds(uint64_t from, uint64_t n, struct tally *ret)
 {
     const double before = cpu_seconds();
@@ -171,12 +181,7 @@ static void run_seeds(uint64_t from, uint64_t n, struct tally *ret)
         }
         counts_add(&ret->sum, &result.counts);
     }
-    for (size_t i = 0; i < ret->n; i++) {
-        printf("%s in %d runs, first with seed %" PRIu64 ": ",
-               find_known(&ret->kinds[i].first) ? "known" : "NEW", ret->kinds[i].runs,
-               ret->kinds[i].seed);
-        print_finding(&ret->kinds[i].first);
-    }
+    print_kinds(ret);
     printf("%" PRIu64 " runs, %" PRId64 " operations, %" PRId64 " commands and %" PRId64
            " simulated minutes in %.1f CPU seconds\n",
            n, ret->sum.operations, ret->sum.commands, ret->sum.simulated_ms / 60000,
@@ -218,6 +223,7 @@ static void random_runs_find_only_known_violations(void **state)
         if (find_known(&tally.kinds[i].first))
             continue;
         show(tally.kinds[i].seed, kind, false);
+        print_kinds(&tally); /* again, because only the end of a failed test's output is shown */
         fail_msg("again: system_test --verbose %" PRIu64 " %s", tally.kinds[i].seed, kind);
     }
     if (number_from(getenv("SIM_SYSTEM_SEEDS"), SEEDS) >= FLOOR_SEEDS)

@@ -28,6 +28,7 @@
     X(KEPT_REVISION, "A task with writable storage [keeps its revision]")                          \
     X(MIXED, "A service that was removed by hand, was rolled back separately")                     \
     X(UNJUDGED, "A release counts as working if it had no task to run")                            \
+    X(CRASHED, "It counts as failed if it keeps crashing")                                         \
     X(ASKED_STOP, "A command asks for the services that it changes to stop")                       \
     X(LOST_NODE, "A node that has counted as lost stops the tasks")                                \
     X(NO_LEASE, "A [single service]")                                                              \

@@ -4,6 +4,10 @@
 #include "tests/sim/system/guarantees.h"
 #include "tests/sim/system/releases.h"
 
+enum {
+    SHORT_RUN_MS = 300000,
+};
+
 /* A hash of the definition that each release has had when it was last deployed. */
 static struct definition {
     int64_t service_id;
@@ -25,6 +29,8 @@ static struct undo_state {
     struct lineup before;    /* the last rollback */
     bool is_apart[SERVICES]; /* it has been removed by hand, rolled back or paused by itself */
     bool is_alone;           /* nothing else was changing the stack's files then */
+    int64_t worked_since_ms;
+    struct lineup crashed; /* the last of @worked that has crashed after short runs */
     bool was_spared[SERVICES][RELEASES_MAX]; /* it ran no task, or its failures were ignored */
 } undo[STACKS];
 
@@ -117,9 +123,19 @@ static void note_working_stacks(void)
         }
         if (!works)
             continue;
+        if (memcmp(undo[stack].worked.releases, now.releases, sizeof(now.releases)) != 0)
+            undo[stack].worked_since_ms = world->now_ms;
         undo[stack].worked = now;
         undo[stack].deploys = 0;
     }
+}
+
+static void note_crash(const struct box *box, struct permit_object who, int exit_code)
+{
+    struct undo_state *u = &undo[who.stack];
+    if (exit_code == 1 && box->does.release == u->worked.releases[who.role] &&
+        world->now_ms - u->worked_since_ms < box->run * SHORT_RUN_MS)
+        u->crashed = u->worked;
 }
 
 bool guarantees_have_updated(int stack, int role)
@@ -189,6 +205,9 @@ static void judge_target(int stack, int role, int release, int before)
             : NULL;
     if (!holds && release == before)
         permit = permit_find(PERMIT(MIXED), OF_SERVICE(stack, role));
+    if (!holds && release < target &&
+        memcmp(u->crashed.releases, u->target.releases, sizeof(u->target.releases)) == 0)
+        permit = permit_grant(PERMIT_CRASHED, OF_SERVICE(stack, role), NULL);
     if (violates(CHECK_ROLLBACK_TARGET, holds && !is_defective, permit))
         violation("rollback-misses-target", "%s goes from release %d to %d, and %d has worked",
                   role_title(stack, role), before, release, target);
@@ -225,5 +244,6 @@ static void judge_rollback(const struct user_command *c)
 
 const struct watcher rollback_watcher = {.on_step = on_undo_step,
                                          .on_deploy = on_undo_deploy,
+                                         .on_exit = note_crash,
                                          .after_command = judge_rollback,
                                          .on_census = note_working_stacks};
