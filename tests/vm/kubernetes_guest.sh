@@ -114,7 +114,8 @@ reset_node() { kubeadm reset --force --cri-socket $socket && wait_for 30 has_no_
 installedkubeadm() {
     test_case "the package is installed" install_runtime
     test_case "kubeadm creates a cluster with the systemd driver" init_cluster
-    if [ -e $KUBECONFIG ] && wait_for 60 kubectl get serviceaccount default; then
+    # The controller manager exits while a slow API server starts, and the kubelet then backs off for up to five minutes.
+    if [ -e $KUBECONFIG ] && wait_for 150 kubectl get serviceaccount default; then
         test_case "pods are created" create_pods
         test_case "a container is a scope in its pod's slice, with its limit" web_is_a_scope
         test_case "a container above its limit is OOMKilled" has_ended hog OOMKilled
