@@ -5,7 +5,6 @@
 #include "base/os/mem_lock.h"
 #include "node/common/controller.h"
 #include "node/common/daemon.h"
-#include "node/monitor/usage/usage_recorder.h"
 
 #include <link.h>
 #include <pthread.h>
@@ -86,10 +85,8 @@ static void step(void *self)
         t->index = index;
         t->quiet = 0;
     } else if (t->quiet < TIDY_LOOKS) {
-        if (t->quiet++ == 0 && t->daemon->store) {
+        if (t->quiet++ == 0 && t->daemon->store)
             store_rest(t->daemon->store);
-            usage_recorder_rest(t->daemon);
-        }
         empty_malloc_cache();
         mem_lock_trim();
         dl_iterate_phdr(forget_code, NULL);

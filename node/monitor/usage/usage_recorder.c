@@ -364,26 +364,6 @@ void usage_recorder_start(struct daemon *d)
     controller_wake(r->controller);
 }
 
-/* The small strings of marks are allocated amid much that is freed soon, so each keeps a page of
- * the heap to itself. Allocated anew, they fill gaps in pages that are in use anyway. */
-static void compact(struct usage_block *hour)
-{
-    cleanup_buf struct buf encoded = BUF_INIT;
-    if (hour->marks_n == 0)
-        return;
-    record_encode(&usage_block_type, hour, &encoded);
-    record_release(&usage_block_type, hour);
-    const int rv =
-        record_decode(&usage_block_type, encoded.data, encoded.len, true, hour, &(struct err){0});
-    check(rv == 0);
-}
-
-void usage_recorder_rest(struct daemon *d)
-{
-    for (int i = 0; d->usage && i < HOURS; i++)
-        compact(&d->usage->hours[i]);
-}
-
 /* --- queries ---------------------------------------------------------------------------------- */
 
 static struct usage_recorder *note_query(struct daemon *d)

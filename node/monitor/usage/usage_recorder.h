@@ -18,9 +18,6 @@ struct daemon;
 /* Start the recorder of @d, which must be in a cluster. */
 void usage_recorder_start(struct daemon *d);
 
-/* Move the hours that are in memory to fewer pages of the heap. Does nothing without a recorder. */
-void usage_recorder_rest(struct daemon *d);
-
 /* Gets the result of a query, which is borrowed for the call. */
 typedef void (*usage_query_cb)(void *arg, const struct usage_block *block);
 
