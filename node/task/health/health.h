@@ -42,6 +42,7 @@ struct health {
     int64_t first_early_ms, last_early_ms;
 
     struct task_ports ports;   /* listening.h */
+    int64_t no_auth_index;     /* of a state in which no route used its service for forward-auth */
     char *listening;           /* as in struct task (inherited_ports.h); may be NULL */
     bool listening_changed;    /* since it was last reported */
     int64_t listening_read_ms; /* 0: not in this run */

@@ -39,6 +39,17 @@ void listening_poll_soon(struct health *h)
         h->agent, now + MAX(OPENING_POLL_MS, (now - h->of->started_ms) / OPENING_POLL_PART));
 }
 
+/* While the state is the same, so is the answer, and SQLite's pages can stay unloaded. */
+static size_t find_auth_ports(struct health *h, int64_t ports[PORT_CHECK_MAX])
+{
+    struct store *store = h->of->daemon->store;
+    if (h->no_auth_index == store_index(store))
+        return 0;
+    const size_t n = auth_users_ports(store, h->of->task.service_id, ports, PORT_CHECK_MAX);
+    h->no_auth_index = n == 0 ? store_index(store) : 0;
+    return n;
+}
+
 /* While a health check has not passed, that says more than the ports do. A sleeper's ports cannot
  * change. */
 struct port_check *listening_check_new(struct health *h)
@@ -51,8 +62,7 @@ struct port_check *listening_check_new(struct health *h)
         (now < h->problem->ports_due_ms && !is_opening))
         return NULL;
     h->problem->ports_due_ms = now + PORTS_AGAIN_MS;
-    const size_t n =
-        auth_users_ports(h->of->daemon->store, h->of->task.service_id, auth_ports, PORT_CHECK_MAX);
+    const size_t n = find_auth_ports(h, auth_ports);
     struct port_check *ports = port_check_new(&h->of->spec, auth_ports, n, h->of->netns);
     if (!ports) { /* the site that asked for a port may be gone */
         agent_problem_on_ports(h->problem, &(struct task_problem){0}, false, now);
