@@ -223,6 +223,23 @@ bool companion_yields(const struct planner *planner, const struct service *servi
            (service->removed && !task_standing_is_outdated(host->service, own));
 }
 
+/* companion_host() overlooks a newer host that is between two runs, or has failed for good. Its
+ * companion must not take the place of @task then. */
+static bool has_newer_sibling(const struct planner *planner, const struct service *service,
+                              const struct task *task)
+{
+    const struct service_tasks *own = lookup_service(&planner->lookup, service, service->name);
+    for (size_t i = 0; own && i < own->n; i++) {
+        const struct task *other = own->tasks[i];
+        if (other->slot == task->slot && other->network_task > task->network_task &&
+            other->desired == DESIRED_RUN && !task_is_terminal(other->state) &&
+            companion_stays(&planner->lookup, other) &&
+            !is_ended(planner, find_beside(planner->view, other)))
+            return true;
+    }
+    return false;
+}
+
 bool companion_is_behind(const struct planner *planner, const struct service *service,
                          const struct task *task)
 {
@@ -232,7 +249,8 @@ bool companion_is_behind(const struct planner *planner, const struct service *se
     if (!can_run_twice(&planner->lookup, service, task->slot))
         return false;
     const struct task *host = companion_host(planner, service, task->slot);
-    return host && host->id > task->network_task && companion_stays(&planner->lookup, task);
+    return ((host && host->id > task->network_task) || has_newer_sibling(planner, service, task)) &&
+           companion_stays(&planner->lookup, task);
 }
 
 void companion_waits_for(const struct lookup *lookup, const struct service *service, int64_t slot,

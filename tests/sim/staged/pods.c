@@ -364,3 +364,24 @@ STAGED_RUN(sidecars_change_by_themselves_but_not_beside_a_task_that_is_to_be_rep
     succeeds(N1, DEPLOY " --yes");
     expect(running("side") == 0 && of_release("web", 3) == 1);
 }
+
+STAGED_RUN(a_task_keeps_its_sidecar_when_its_replacement_has_failed_for_good)
+{
+    static const char file[] =
+        "services:\n"
+        "  web: {image: web, " CHECK ", environment: {SERVICE: web, RELEASE: %d, DOES: '%s'},"
+        " deploy: {update_config: {order: start-first}, restart_policy: {max_attempts: 2}}}\n"
+        "  side: {image: side, network_mode: 'service:web', x-wherry: {sidecar: true},"
+        " environment: {SERVICE: side, RELEASE: %d}}\n";
+    form_cluster_of(1);
+    compose("app", file, 1, "", 1);
+    succeeds(N1, DEPLOY);
+    compose("app", file, 2, "fail", 2);
+    exits(1, N1, DEPLOY);
+    pass_time(CALM_MS);
+    expect(lines(succeeds(N1, "ps app.web"), " failed ") && of_release("side", 2) == 1);
+    expect(of_release("side", 1) == 1 && of_release("web", 1) == 1);
+    succeeds(N1, "rollback app");
+    pass_time(CALM_MS);
+    expect(running("side") == 1 && of_release("side", 1) == 1 && running("web") == 1);
+}
