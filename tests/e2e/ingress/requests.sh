@@ -85,7 +85,7 @@ for version in http1.1 http2; do
     done
 done
 test_case "the log names the causes of such a failure" \
-    shows "POST shop.test/die/busy-.* 502 .*closed an idle connection.*--max-header-size" w 1 ingress log shop.test
+    shows "POST shop.test/reset/busy-.* 502 .*closed an idle connection.*--max-header-size" w 1 ingress log shop.test
 fails_unpooled() { before=$(refusals) && after_many http2 /die/paused && equal "$(refusals)" "$before"; }
 test_case "after such a failure, POSTs get new connections" fails_unpooled
 # HAProxy 2.6 answers 500 then.
