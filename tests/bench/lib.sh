@@ -86,6 +86,7 @@ watch_idle() {
 # Rows: key, what it is, unit, goal, key of the baseline and its name. Where a Swarm was measured
 # too, its samples have the same keys.
 rows() {
+    # Attaching strace interrupts the event loop's sleep, which then counts as a stall.
     cat <<'ROWS'
 idle_wakeups|wake-ups a second, idle member of three|times|10||
 busy_wakeups|the same, with 10 containers each|times|||
