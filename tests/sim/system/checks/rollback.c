@@ -4,6 +4,8 @@
 #include "tests/sim/system/guarantees.h"
 #include "tests/sim/system/releases.h"
 
+#include <sys/param.h>
+
 enum {
     SHORT_RUN_MS = 300000,
 };
@@ -30,7 +32,10 @@ static struct undo_state {
     bool is_apart[SERVICES]; /* it has been removed by hand, rolled back or paused by itself */
     bool is_alone;           /* nothing else was changing the stack's files then */
     int64_t worked_since_ms;
-    struct lineup crashed; /* the last of @worked that has crashed after short runs */
+    int64_t crashing_until_ms; /* @worked counts as failed if it is replaced before then */
+    bool has_target_crashed;   /* @target was replaced that early */
+    struct lineup earlier;     /* the last before @worked that did not count as failed */
+    struct lineup fallback;    /* what @earlier was when @target was set */
     bool was_spared[SERVICES][RELEASES_MAX]; /* it ran no task, or its failures were ignored */
 } undo[STACKS];
 
@@ -102,6 +107,23 @@ static void judge_definitions(void)
     }
 }
 
+static bool have_same_releases(const struct lineup *a, const struct lineup *b)
+{
+    return memcmp(a->releases, b->releases, sizeof(a->releases)) == 0;
+}
+
+static void note_working(struct undo_state *u, const struct lineup *now)
+{
+    if (!have_same_releases(&u->worked, now)) {
+        if (!u->has_target_crashed || !have_same_releases(&u->worked, &u->target))
+            u->earlier = u->worked;
+        u->worked_since_ms = world->now_ms;
+        u->crashing_until_ms = 0;
+    }
+    u->worked = *now;
+    u->deploys = 0;
+}
+
 static void note_working_stacks(void)
 {
     judge_definitions();
@@ -121,21 +143,18 @@ static void note_working_stacks(void)
                 s && cause_is_rollback(s->cause) && !is_one_deploy(stack, &now, 0);
             undo[stack].was_spared[role][now.releases[role]] |= s && (s->stopped || !s->replicas);
         }
-        if (!works)
-            continue;
-        if (memcmp(undo[stack].worked.releases, now.releases, sizeof(now.releases)) != 0)
-            undo[stack].worked_since_ms = world->now_ms;
-        undo[stack].worked = now;
-        undo[stack].deploys = 0;
+        if (works)
+            note_working(&undo[stack], &now);
     }
 }
 
 static void note_crash(const struct box *box, struct permit_object who, int exit_code)
 {
     struct undo_state *u = &undo[who.stack];
-    if (exit_code == 1 && box->does.release == u->worked.releases[who.role] &&
-        world->now_ms - u->worked_since_ms < box->run * SHORT_RUN_MS)
-        u->crashed = u->worked;
+    const int64_t until_ms =
+        MIN(world->now_ms + SHORT_RUN_MS, u->worked_since_ms + (box->run + 1) * SHORT_RUN_MS);
+    if (exit_code == 1 && box->run > 1 && box->does.release == u->worked.releases[who.role])
+        u->crashing_until_ms = MAX(u->crashing_until_ms, until_ms);
 }
 
 bool guarantees_have_updated(int stack, int role)
@@ -158,6 +177,8 @@ static void on_undo_deploy(const struct stack_file *file, const struct step *ste
         is_new |= goes_back(role) && file->services[role].present && u->worked.releases[role] &&
                   file->services[role].release > u->worked.releases[role];
     u->target = is_new && !file->guess && !file->is_partial ? u->worked : (struct lineup){0};
+    u->has_target_crashed = world->now_ms < u->crashing_until_ms;
+    u->fallback = u->earlier;
     u->is_exact = u->deploys++ == 0 && step;
 }
 
@@ -205,8 +226,8 @@ static void judge_target(int stack, int role, int release, int before)
             : NULL;
     if (!holds && release == before)
         permit = permit_find(PERMIT(MIXED), OF_SERVICE(stack, role));
-    if (!holds && release < target &&
-        memcmp(u->crashed.releases, u->target.releases, sizeof(u->target.releases)) == 0)
+    if (!holds && u->has_target_crashed && release < target &&
+        (u->fallback.ids[role] != u->before.ids[role] || release >= u->fallback.releases[role]))
         permit = permit_grant(PERMIT_CRASHED, OF_SERVICE(stack, role), NULL);
     if (violates(CHECK_ROLLBACK_TARGET, holds && !is_defective, permit))
         violation("rollback-misses-target", "%s goes from release %d to %d, and %d has worked",
@@ -218,7 +239,7 @@ static void judge_rollback(const struct user_command *c)
     const int stack = c->step->about.stack;
     struct undo_state *u = &undo[stack];
     const struct lineup now = lineup_now(stack);
-    const bool has_changed = memcmp(now.releases, u->before.releases, sizeof(now.releases)) != 0;
+    const bool has_changed = !have_same_releases(&now, &u->before);
     const struct permit *permit = NULL;
     unsigned mixed = 0;
     if (!(c->step->action->effects & ROLLS_BACK) || step_names_service(c->step) || !u->is_alone ||
