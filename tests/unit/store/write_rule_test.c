@@ -115,6 +115,40 @@ static void a_removed_service_does_not_start_beside_the_writer_that_it_waited_fo
     assert_int_equal(write_rule_ask_store(w->store, claims, claims + 1, 1).refusal, WRITE_ALLOWED);
 }
 
+/* The sidecar goes on until the pod is replaced, so it must not wait for its own partner to end. */
+static void a_removed_sidecar_starts_beside_its_partner(void **state)
+{
+    struct world *w = *state;
+    struct mount_spec mount = {.kind = MOUNT_BIND, .source = "/srv/data", .target = "/data"};
+    const struct service db = {
+        .id = 1, .stack = "app", .name = "db", .spec = {.mounts = &mount, .mounts_n = 1}};
+    const struct service agent = {
+        .id = 2,
+        .stack = "app",
+        .name = "agent",
+        .spec = {.mounts = &mount, .mounts_n = 1, .network_of = "db", .sidecar = true},
+        .removed = true};
+    const struct task partner = {.id = 3,
+                                 .service_id = 1,
+                                 .stack = "app",
+                                 .service = "db",
+                                 .node_id = 1,
+                                 .state = TASK_RUNNING};
+    struct task sidecar = {.id = 4,
+                           .service_id = 2,
+                           .stack = "app",
+                           .service = "agent",
+                           .node_id = 1,
+                           .desired = DESIRED_RUN};
+    const struct write_claim claims[] = {{&sidecar, &agent.spec, &agent, NULL, 0},
+                                         {&partner, &db.spec, &db, NULL, 0}};
+    init_cluster(w);
+    assert_int_equal(write_rule_ask_store(w->store, claims, claims + 1, 1).refusal, WRITE_ALLOWED);
+    sidecar.desired = DESIRED_END;
+    assert_int_equal(write_rule_ask_store(w->store, claims, claims + 1, 1).refusal,
+                     WRITE_OTHER_SERVICE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -126,6 +160,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             a_removed_service_does_not_start_beside_the_writer_that_it_waited_for, world_setup,
             world_teardown),
+        cmocka_unit_test_setup_teardown(a_removed_sidecar_starts_beside_its_partner, world_setup,
+                                        world_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
