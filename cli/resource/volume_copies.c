@@ -55,7 +55,7 @@ int volume_copies_switch(struct cli *cli, const struct volume_info *volume, char
         cleanup_of(volume_info) struct volume_info now = {0};
         cleanup_buf struct buf state = BUF_INIT;
         nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
-        volume_address_locate(cli, volume->name, &now);
+        const bool is_known = volume_address_locate(cli, volume->name, &now);
         const bool arrived = str_equal(now.node, node) && !now.copies.moving && !now.copies.held;
         if (arrived && now.copies.failed)
             return err_set(err, ERR_UNAVAILABLE,
@@ -70,6 +70,12 @@ int volume_copies_switch(struct cli *cli, const struct volume_info *volume, char
         if (!arrived && !now.copies.moving && *str_or_empty(now.copies.error))
             return err_set(err, ERR_BUSY, "cannot move volume %.60s off %.40s: %.140s",
                            volume->name, volume->node, now.copies.error);
+        if (is_known && !now.copies.moving && !str_equal(now.node, node))
+            return err_set(
+                err, ERR_UNAVAILABLE,
+                "volume %.60s stays on %.40s, because %.40s was down, paused or drained; "
+                "see 'wherry node ls', and try again",
+                volume->name, str_or_empty(now.node), node);
         now.copies.behind_ms = 0; /* a growing age is no progress */
         volume_copies_put(&now.copies, &state);
         if (str_equal(state.data, shown.data))

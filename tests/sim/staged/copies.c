@@ -4,6 +4,8 @@
 #include "stage.h"
 #include "tests/sim/system/shutdown.h"
 
+#include <signal.h>
+
 #define DAY_MS INT64_C(86400000)
 
 static int primary, second, third; /* the machines, as they were at first */
@@ -294,4 +296,69 @@ STAGED_RUN(a_volume_that_went_back_to_one_copy_is_missed_before_any_task_has_use
     expect(serving("shop.db") == 0);
     expect(rename(away, volume) == 0);
     within(120, serves_on(primary));
+}
+
+/* --- moves ------------------------------------------------------------------------------------ */
+
+static void expect_canceled(const struct user_command *move, int64_t began_ms)
+{
+    expect(move->status != 0 && world->now_ms - began_ms < 120000);
+    expect(lines(move->output, "stays on n%d, because n%d was", primary + 1, second + 1));
+    within(60, serves_on(primary));
+}
+
+STAGED_RUN(copies_stay_if_their_target_is_lost_and_the_command_says_so)
+{
+    deploy_shop("");
+    const int64_t began_ms = world->now_ms;
+    struct user_command *move = wherry_start(third, "volume move shop_db n%d", second + 1);
+    move->dies_ms = began_ms + 600000;
+    while (running("shop.db") == 1) {
+        expect(move->process);
+        pass_time(1);
+    }
+    machine_cut_power(second);
+    expect_canceled(wherry_await(move), began_ms);
+}
+
+/* Kills each daemon once at every step that it logs, and starts it again within ten seconds. */
+static void kill_at_steps(const struct user_command *command)
+{
+    cleanup_buf struct buf killed = BUF_INIT;
+    int64_t starts_ms[N3 + 1] = {0};
+    for (size_t read_n = strlen(transcript()); command->process;) {
+        pass_time(10 + world_below(200));
+        const char *text = transcript(), *line = text + read_n;
+        read_n = strlen(text);
+        for (; (line = strstr(line, " info volume: ")); line++) {
+            const int machine = line[-1] - '1';
+            cleanup_free char *step = str_printf("%.*s", (int)strcspn(line, "\n") + 2, line - 1);
+            if (strstr(str_or_empty(killed.data), step))
+                continue;
+            buf_puts(&killed, step);
+            daemon_signal(machine, SIGKILL);
+            starts_ms[machine] = world->now_ms + 500 + world_below(9000);
+        }
+        for (int machine = N1; machine <= N3; machine++)
+            if (world->now_ms >= starts_ms[machine])
+                machine_start(machine);
+    }
+    expect(killed.data);
+    pass_time(100);
+    for (int machine = N1; machine <= N3; machine++)
+        machine_start(machine);
+}
+
+STAGED_RUN(copies_move_or_stay_as_the_command_says_if_the_daemons_are_killed_at_each_step)
+{
+    deploy_shop("");
+    const char *rows = read_rows();
+    const int64_t began_ms = world->now_ms;
+    struct user_command *move = wherry_start(third, "volume move shop_db n%d", second + 1);
+    move->dies_ms = began_ms + 600000;
+    kill_at_steps(move);
+    if (move->status != 0)
+        expect_canceled(move, began_ms);
+    within(60, copies_are("current") && serves_on(move->status == 0 ? second : primary));
+    expect(str_starts(read_rows(), rows));
 }

@@ -18,7 +18,7 @@ with_kills() {
     grep "$1" <<<"$killed" && await 60 "all nodes" members_up 3 3
 }
 
-# A command fails if the leader is killed under it.
+# A command fails if the leader is killed under it, and a move if its target counts as down meanwhile.
 retry() { await 60 "$*" "$@"; }
 
 converts() { retry deploy_shop "$replicated" -d && retry w 3 start -d shop && await 120 "two copies" copies_are current; }
