@@ -12,11 +12,6 @@ export default [
     files: ["**/*.{js,jsx,mjs}"],
     languageOptions: { globals: globals.browser, parserOptions: { ecmaFeatures: { jsx: true } } },
   },
-  // ESLint does not see that <Name /> uses Name.
-  {
-    files: ["**/*.jsx"],
-    rules: { "no-unused-vars": ["error", { varsIgnorePattern: "^[A-Z]", argsIgnorePattern: "^[A-Z]" }] },
-  },
   // Tests run in Node.js, and pass functions to the browser.
   { files: ["tests/**"], languageOptions: { globals: globals.node } },
 ];
