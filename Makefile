@@ -14,16 +14,16 @@
 #   make DEBUG=1 ...                 the same without optimization and with debug information, in build/debug
 #   make test, coverage, compile_commands.json: tests/dev.mk
 
-PACKAGES = build-essential pkg-config \
+PACKAGES = dpkg-dev libc6-dev pkg-config \
   libraft-dev libuv1-dev libnng-dev libmsgpack-dev libsqlite3-dev libarchive-dev libssl-dev \
   libfyaml-dev libcurl4-openssl-dev libjansson-dev libmnl-dev libnftnl-dev libldns-dev libseccomp-dev uthash-dev \
-  musl-tools crun runc iproute2 nftables curl jq procps util-linux zstd \
+  musl-dev crun runc iproute2 nftables curl jq procps util-linux zstd \
   ca-certificates tzdata haproxy
 # Beside the dynamic busybox, deploy/demo/busybox.sh gets the static one.
 PACKAGES += $(if $(wildcard /bin/busybox),,busybox-static)
 # What "make check" needs besides, and what the other tiers add.
 CHECK_PACKAGES = libcmocka-dev mold git python3 restic wireguard-go iptables attr libcap2-bin openssl xfsprogs xz-utils
-TEST_PACKAGES = chromium dpkg-dev clang clang-format clang-tidy lld libclang-rt-dev bind9-dnsutils dnsmasq-base pebble unbound \
+TEST_PACKAGES = chromium musl-tools clang-22 clang-format clang-tidy-22 lld-22 libclang-rt-22-dev bind9-dnsutils dnsmasq-base pebble unbound \
   buildah slirp4netns openssh-client python3-grpcio python3-websockets python3-aiosmtpd \
   sqlite3 docker-registry e2fsprogs drbd-utils postgresql-client ufw socat strace faketime qemu-system-x86 cpio kmod debootstrap gpg gpg-agent gpgv eatmydata tmux zsh fish python3-yaml skopeo umoci wrk
 # Debian 13 has the client in a package of its own. A Docker that is installed already is used as it is.
@@ -106,10 +106,10 @@ $(O)/bin/wherry-vm: $(call obj,$(VM_SRC) $(VM_SHARED))
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ -ljansson -lmnl
 
 # Nothing but libc, static, no sanitizer: it must be tiny and outlive everything.
-$(O)/bin/wherry-shim: $(SHIM) $(wildcard runtime/shim/*.h) | $(CROSS)
+$(O)/bin/wherry-shim: $(SHIM) $(wildcard runtime/shim/*.h) deploy/compile/flags.mk | has-compiler $(CROSS)
 	@mkdir -p $(@D)
 	$(call say,LD $@)
-	$(Q)$(MUSL_GCC) -std=gnu17 -D_GNU_SOURCE -I. $(WARN) -Os $(SHIM_SYMBOLS) -static -ffunction-sections \
+	$(Q)$(MUSL_CC) $(LANGUAGE_FLAGS) $(ZERO_PADDING) -I. $(WARN) -Os $(SHIM_SYMBOLS) -static -ffunction-sections \
 	  -Wl,--gc-sections -o $@ $(SHIM)
 
 # Not a plain pattern rule, which would match the records of deleted headers in old dependency files.
@@ -124,14 +124,14 @@ install = @deploy/packages/install.sh $(1)
 as-root:
 	@[ "$$(id -u)" = 0 ] || { echo "this target requires root: run 'sudo make $(MAKECMDGOALS)'" >&2; exit 1; }
 
-deps-build: as-root
+deps-build: as-root $(if $(CROSS)$(SAN),,has-compiler)
 	$(call install,$(PACKAGES))
 	$(call install,$(LLHTTP_PACKAGE))
 
 deps: deps-build
 	$(call install,$(PAGE_PACKAGES))
 
-# The first tier does not test the web UI, for which Debian 12 would install 400 packages.
+# The first tier does not test the web UI.
 deps-check: deps-build
 	$(call install,$(CHECK_PACKAGES))
 

@@ -16,7 +16,7 @@
 /* Add an element to @items, whose length is @n. Evaluates to the new element, which the caller must
  * set. */
 #define ARRAY_ADD(items, n)                                                                        \
-    (*((items) = mem_resize(items, (n) + 1, sizeof(__typeof__(*(items)))), &(items)[(n)++]))
+    (*((items) = mem_resize(items, (n) + 1, sizeof(typeof(*(items)))), &(items)[(n)++]))
 
 /* Like ARRAY_ADD(), for an array whose length is in a variable or field named like the array plus
  * "_n". */

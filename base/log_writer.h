@@ -7,7 +7,6 @@
 #ifndef WHERRY_BASE_LOG_WRITER_H
 #define WHERRY_BASE_LOG_WRITER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Queue a copy of @line and wait briefly until it is written, so that a crash does not lose it.

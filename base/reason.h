@@ -10,7 +10,6 @@
 #ifndef WHERRY_BASE_REASON_H
 #define WHERRY_BASE_REASON_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct buf;

@@ -12,7 +12,6 @@
 #ifndef WHERRY_CLUSTER_ACCEPTOR_H
 #define WHERRY_CLUSTER_ACCEPTOR_H
 
-#include <stdbool.h>
 #include <uv.h>
 
 /* Called for each new connection from @peer. Takes ownership of the non-blocking socket @fd. */

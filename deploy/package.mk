@@ -68,8 +68,9 @@ endif
 copyrights = $(patsubst %,$(2)/usr/share/doc/%/copyright,$(1))
 INSIDE_ALWAYS = $(LLHTTP_LICENSE) $(if $(filter no,$(PAGE)),,node/frontend/ui/package-lock.json)
 INSIDE_SHARED = $(INSIDE_ALWAYS) $(call copyrights,musl-dev uthash-dev)
-TOOLCHAIN_PACKAGES = $(addsuffix $(if $(CROSS),-$(ARCH)-cross),libc6-dev libgcc-$(shell gcc -dumpversion)-dev)
-INSIDE_STATIC = $(INSIDE_ALWAYS) $(call copyrights,$(TOOLCHAIN_PACKAGES)) $(call copyrights,libmnl-dev,$(SYSROOT)) \
+NATIVE_TOOLCHAIN = $(call copyrights,libc6-dev) gcc=$(shell $(CC) -dumpfullversion)
+CROSS_TOOLCHAIN = $(call copyrights,$(addsuffix -$(ARCH)-cross,libc6-dev libgcc-$(shell $(TRIPLET)-gcc -dumpversion)-dev))
+INSIDE_STATIC = $(INSIDE_ALWAYS) $(if $(CROSS),$(CROSS_TOOLCHAIN),$(NATIVE_TOOLCHAIN)) $(call copyrights,libmnl-dev,$(SYSROOT)) \
   $(call copyrights,$(filter-out libmnl-dev,$(LINKED_PACKAGES)),$(CROSS))
 
 # Linked with Debian's own libraries, which it keeps up to date; for another kind of machine with none. So is the client:

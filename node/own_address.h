@@ -11,8 +11,6 @@
 #ifndef WHERRY_NODE_OWN_ADDRESS_H
 #define WHERRY_NODE_OWN_ADDRESS_H
 
-#include <stdbool.h>
-
 struct daemon;
 struct err;
 

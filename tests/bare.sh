@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# bare.sh DEBIAN...: the two commands of the README on a bare Debian 12 or 13, with their times and packages. Then the tests
-# run again as in a container. Debian 12 gets an archive of the last commit, and Debian 13 a shallow clone.
+# bare.sh DEBIAN...: the two commands of the README on a Debian 12 or 13 that has only the build tools, with their times
+# and packages. Then the tests run again as in a container. Debian 12 gets an archive of the last commit, and Debian 13
+# a shallow clone.
 set -e
 cd "$(dirname "$0")/.."
 unset CC CFLAGS LDFLAGS
@@ -41,10 +42,11 @@ for debian; do
         root_install make git
         git -c safe.directory='*' clone -q --depth 1 "file://$PWD" "$root/src"
     fi
+    root_toolchain gcc node
     # npm reaches its registry as it does on this machine.
     npm=(NODE_EXTRA_CA_CERTS=/authorities.crt)
     cp "${NODE_EXTRA_CA_CERTS:-/etc/ssl/certs/ca-certificates.crt}" "$root/authorities.crt"
-    for name in COREPACK_NPM_REGISTRY npm_config_registry https_proxy; do [ -z "${!name:-}" ] || npm+=("$name=${!name}"); done
+    for name in npm_config_registry https_proxy; do [ -z "${!name:-}" ] || npm+=("$name=${!name}"); done
 
     step "make check" inside "LAB_SUFFIX=${LAB_SUFFIX:-}$debian" make check STRICT=1
     step "make check in a container" confined make check

@@ -32,7 +32,7 @@ inside apt-get install -qy --reinstall --allow-downgrades --no-install-recommend
 inside wherry version
 
 # Linked once more, to find their libraries from outside.
-libraries=$root/usr/lib/$(inside gcc -dumpmachine)
+libraries=$root/usr/lib/$(inside dpkg-architecture -q DEB_HOST_MULTIARCH)
 loader=$(inside bash -c 'readelf -l /bin/sh | sed -n "s/.*interpreter: \(.*\)]/\1/p"')
 rm -rf "$root/src/build/outside" && mkdir "$root/src/build/outside"
 mv "$root"/src/build/release/bin/wherry{,-image} "$root/src/build/outside/"

@@ -15,7 +15,7 @@ RESULTS=tests/long_results
 recorded=${LONG_WORK_TREE:-.}/$RESULTS
 # These variables say where to find something. Any other one might shorten a test.
 NEUTRAL='PATH|HOME|TERM|LANG|TMPDIR|CC|CCACHE_.*|ZIG|V|TURN|LAB_SUFFIX|DEBIAN_.*MIRROR|.*_proxy|.*CERT.*|.*_CAINFO|.*_CA_BUNDLE'
-NEUTRAL+='|(NPM|COREPACK|CONDA|MAMBA)_.*|CRITEST|PUBLISHED_APPS|KUBERNETES_SAMPLE|GITEA_(CHART|SOURCE)|(DOKPLOY|COOLIFY)_CATALOG'
+NEUTRAL+='|(NPM|CONDA|MAMBA)_.*|CRITEST|PUBLISHED_APPS|KUBERNETES_SAMPLE|GITEA_(CHART|SOURCE)|(DOKPLOY|COOLIFY)_CATALOG'
 
 # Prints a digest of the committed product code, which is all but the tests, the manual and the settings of tools.
 product() { git ls-tree HEAD | grep -vP '\t(tests|docs|\..*|.*\.md)$' | sha256sum | cut -c1-12; }

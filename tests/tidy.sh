@@ -16,9 +16,6 @@ case $? in
 3) skip "tidy: this copy has no history since $since"; exit ;;
 *) exit 2 ;;
 esac
-# Each version has other checks behind the same patterns.
-version=$(clang-tidy --version | sed -n 's/.*LLVM version \([0-9]*\).*/\1/p')
-[ "${version:-14}" = 14 ] || { skip "tidy: the checks are chosen for clang-tidy 14, this is $version"; exit; }
 files=$(grep '\.c$' <<<"$files")
 [ $# = 0 ] || files=$(grep -xF "$(printf '%s\n' "$@")" <<<"$files")
 if [ ! -e build/cri/api.pb-c.h ]; then
@@ -28,7 +25,7 @@ fi
 
 check() { # check FILE
     local out
-    out=$(clang-tidy --quiet "$1" -- -std=gnu17 -D_GNU_SOURCE -I. -isystem /usr/share/include/llhttp -isystem build/cri \
+    out=$(clang-tidy-22 --quiet "$1" -- -std=gnu23 -D_GNU_SOURCE -I. -isystem /usr/share/include/llhttp -isystem build/cri \
         -include tests/tidy.h -Xclang -analyzer-config -Xclang max-nodes=$((20000 * ${LONG:-1})) 2>/dev/null) ||
         { printf 'FAILED tidy %s\n%s\n' "$1" "$out"; return 1; }
 }

@@ -29,6 +29,11 @@ jobs:
         with:
           fetch-depth: 0 # the tests build earlier releases
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - name: Install the build tools
+        run: deploy/compile/toolchain.sh /usr/local
       - name: Run all tests
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -44,6 +49,11 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - name: Install the build tools
+        run: deploy/compile/toolchain.sh /usr/local
       - uses: mlugg/setup-zig@v2
         with:
           version: 0.15.2

@@ -24,6 +24,11 @@ jobs:
         with:
           fetch-depth: 0 # the tests build earlier releases
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - name: Install the build tools
+        run: deploy/compile/toolchain.sh /usr/local
       - name: Run the next part
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"

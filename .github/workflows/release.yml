@@ -30,6 +30,11 @@ jobs:
           persist-credentials: false
       - name: Check the tag
         run: make release-tag
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - name: Install the build tools
+        run: deploy/compile/toolchain.sh /usr/local
       - uses: mlugg/setup-zig@v2
         with:
           version: 0.15.2

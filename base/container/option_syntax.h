@@ -12,7 +12,6 @@
 #ifndef WHERRY_BASE_CONTAINER_OPTION_SYNTAX_H
 #define WHERRY_BASE_CONTAINER_OPTION_SYNTAX_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The kinds of option values, each with examples or a description of its syntax. */

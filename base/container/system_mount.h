@@ -9,7 +9,6 @@
 #ifndef WHERRY_BASE_CONTAINER_SYSTEM_MOUNT_H
 #define WHERRY_BASE_CONTAINER_SYSTEM_MOUNT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum {

@@ -6,7 +6,6 @@
 #ifndef WHERRY_BASE_CONTAINER_VM_OPTIONS_H
 #define WHERRY_BASE_CONTAINER_VM_OPTIONS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct container_options;

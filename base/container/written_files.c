@@ -5,6 +5,7 @@
 
 #include <ctype.h>
 #include <fnmatch.h>
+#include <stdckdint.h>
 
 /* All tables have patterns of fnmatch(3), in which '*' does not match a slash. */
 /* clang-format off */
@@ -156,7 +157,7 @@ static void insert_directory(struct written_files *files, const char *directory)
 void written_files_add(struct written_files *files, const struct written_file *file)
 {
     cleanup_free char *directory = directory_to_name(file->path);
-    if (__builtin_add_overflow(files->bytes, file->bytes, &files->bytes))
+    if (ckd_add(&files->bytes, files->bytes, file->bytes))
         files->bytes = INT64_MAX;
     insert_directory(files, directory);
     if (files->directories_n > WRITTEN_DIRECTORIES_MAX)

@@ -15,7 +15,6 @@
 #ifndef WHERRY_BASE_DELTA_CHUNKS_H
 #define WHERRY_BASE_DELTA_CHUNKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

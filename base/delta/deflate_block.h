@@ -7,7 +7,6 @@
 #define WHERRY_BASE_DELTA_DEFLATE_BLOCK_H
 
 #include <endian.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

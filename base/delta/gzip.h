@@ -25,7 +25,6 @@
 #ifndef WHERRY_BASE_DELTA_GZIP_H
 #define WHERRY_BASE_DELTA_GZIP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef WHERRY_BASE_DOCKERFILE_CHMOD_MODE_H
 #define WHERRY_BASE_DOCKERFILE_CHMOD_MODE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Apply @text, an octal or symbolic mode as for chmod(1), to *@mode, which includes the file's

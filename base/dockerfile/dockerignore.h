@@ -11,7 +11,6 @@
 
 #include "base/fs/filter_verdict.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A list of patterns. A zeroed struct excludes nothing. */

@@ -6,7 +6,6 @@
 #ifndef WHERRY_BASE_FS_SQLITE_HEADER_H
 #define WHERRY_BASE_FS_SQLITE_HEADER_H
 
-#include <stdbool.h>
 #include <string.h>
 
 #define SQLITE_HEADER_MAGIC "SQLite format 3"

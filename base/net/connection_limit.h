@@ -12,7 +12,6 @@
 #ifndef WHERRY_BASE_NET_CONNECTION_LIMIT_H
 #define WHERRY_BASE_NET_CONNECTION_LIMIT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef WHERRY_BASE_NET_MAC_ADDRESS_H
 #define WHERRY_BASE_NET_MAC_ADDRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -9,8 +9,6 @@
 #ifndef WHERRY_BASE_OS_MEM_LOCK_H
 #define WHERRY_BASE_OS_MEM_LOCK_H
 
-#include <stdbool.h>
-
 struct err;
 
 /* Lock all present and future memory, or unlock it if @lock is false. Locking fails unless the

@@ -83,8 +83,8 @@ static int hide_mount(const char *path)
     return umount2(path, MNT_DETACH) < 0 && errno != EINVAL ? -errno : 0;
 }
 
-_Noreturn static void child(const struct process *p, const sigset_t *mask, int report_fd,
-                            int detached)
+[[noreturn]] static void child(const struct process *p, const sigset_t *mask, int report_fd,
+                               int detached)
 {
     int rv = 0;
     reset_signals(p->foreground, mask);

@@ -10,7 +10,6 @@
 #define WHERRY_BASE_OS_PROCESS_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

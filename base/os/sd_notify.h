@@ -9,7 +9,6 @@
 #ifndef WHERRY_BASE_OS_SD_NOTIFY_H
 #define WHERRY_BASE_OS_SD_NOTIFY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Save the variables and remove them from the environment. */

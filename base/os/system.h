@@ -6,7 +6,6 @@
 #ifndef WHERRY_BASE_OS_SYSTEM_H
 #define WHERRY_BASE_OS_SYSTEM_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* The assembler's name for the section of constants. */

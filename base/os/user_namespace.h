@@ -9,7 +9,6 @@
 #ifndef WHERRY_BASE_OS_USER_NAMESPACE_H
 #define WHERRY_BASE_OS_USER_NAMESPACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct err;

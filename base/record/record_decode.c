@@ -10,6 +10,8 @@
 #include "base/reason.h"
 #include "base/record/scan.h"
 
+#include <stdckdint.h>
+
 struct decoder {
     struct scan scan;
     bool strict;
@@ -32,7 +34,7 @@ static int bad(struct decoder *d, const struct record_type *type, const char *fi
 static bool may_allocate(struct decoder *d, uint64_t n, size_t size)
 {
     size_t bytes;
-    if (__builtin_mul_overflow(n, size, &bytes) || bytes > RECORD_MEMORY_MAX)
+    if (ckd_mul(&bytes, n, size) || bytes > RECORD_MEMORY_MAX)
         return false;
     d->memory += bytes;
     return d->memory <= RECORD_MEMORY_MAX;

@@ -9,7 +9,6 @@
 #ifndef WHERRY_BASE_RECORD_SCAN_H
 #define WHERRY_BASE_RECORD_SCAN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

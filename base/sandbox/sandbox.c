@@ -191,7 +191,7 @@ static const char *enter_user_namespace(void)
     return unshare(CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC) < 0 ? "lock the mounts" : NULL;
 }
 
-_Noreturn static void run_child(const struct sandbox *box, const struct sandbox_program *p)
+[[noreturn]] static void run_child(const struct sandbox *box, const struct sandbox_program *p)
 {
     struct pollfd reader = {.fd = STDERR_FILENO};
     struct sandbox_rights rights = p->rights;

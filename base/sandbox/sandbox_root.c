@@ -22,9 +22,9 @@ enum {
 
 /* These have the same values for mount(2), mount_setattr(2) and statfs(2). */
 #define RESTRICTIONS (MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC)
-_Static_assert(MS_RDONLY == MOUNT_ATTR_RDONLY && MS_NOSUID == MOUNT_ATTR_NOSUID &&
-                   MS_NODEV == MOUNT_ATTR_NODEV && MS_NOEXEC == MOUNT_ATTR_NOEXEC,
-               "mount flags differ");
+static_assert(MS_RDONLY == MOUNT_ATTR_RDONLY && MS_NOSUID == MOUNT_ATTR_NOSUID &&
+                  MS_NODEV == MOUNT_ATTR_NODEV && MS_NOEXEC == MOUNT_ATTR_NOEXEC,
+              "mount flags differ");
 
 static const unsigned long restrictions[] = {
     [SANDBOX_READ] = MS_NOSUID | MS_NODEV | MS_NOEXEC | MS_RDONLY,

@@ -5,7 +5,6 @@
 #ifndef WHERRY_BASE_TEXT_BASE64_H
 #define WHERRY_BASE_TEXT_BASE64_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct buf;

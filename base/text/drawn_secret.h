@@ -14,7 +14,6 @@
 #ifndef WHERRY_BASE_TEXT_DRAWN_SECRET_H
 #define WHERRY_BASE_TEXT_DRAWN_SECRET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The value of one key of a Secret. @data is borrowed. */

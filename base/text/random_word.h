@@ -8,7 +8,6 @@
 #ifndef WHERRY_BASE_TEXT_RANDOM_WORD_H
 #define WHERRY_BASE_TEXT_RANDOM_WORD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum {

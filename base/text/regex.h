@@ -10,7 +10,6 @@
 #ifndef WHERRY_BASE_TEXT_REGEX_H
 #define WHERRY_BASE_TEXT_REGEX_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct err;

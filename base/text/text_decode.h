@@ -5,7 +5,6 @@
 #ifndef WHERRY_BASE_TEXT_TEXT_DECODE_H
 #define WHERRY_BASE_TEXT_TEXT_DECODE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct buf;

@@ -15,7 +15,6 @@
 #ifndef WHERRY_BASE_TREE_TREE_ITEM_H
 #define WHERRY_BASE_TREE_TREE_ITEM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>

@@ -9,7 +9,6 @@
 #ifndef WHERRY_BASE_TREE_TREE_PASSES_H
 #define WHERRY_BASE_TREE_TREE_PASSES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

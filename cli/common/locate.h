@@ -6,8 +6,6 @@
 #ifndef WHERRY_CLI_COMMON_LOCATE_H
 #define WHERRY_CLI_COMMON_LOCATE_H
 
-#include <stdbool.h>
-
 struct cli;
 
 /* Ask the nodes that are up for an object of @kind, such as "volume", called exactly @name. If a

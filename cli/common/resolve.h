@@ -11,7 +11,6 @@
 #ifndef WHERRY_CLI_COMMON_RESOLVE_H
 #define WHERRY_CLI_COMMON_RESOLVE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct cli;

@@ -20,6 +20,6 @@ int port_forward_check_web_ui(struct cli *cli, struct err *err);
 
 /* Forward connections from @listener to the web UI of whichever node @cli calls, until a signal
  * arrives. Then exit with status 0. */
-_Noreturn void port_forward_web_ui(struct cli *cli, struct port_listener *listener);
+[[noreturn]] void port_forward_web_ui(struct cli *cli, struct port_listener *listener);
 
 #endif

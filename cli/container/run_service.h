@@ -7,8 +7,6 @@
 #ifndef WHERRY_CLI_CONTAINER_RUN_SERVICE_H
 #define WHERRY_CLI_CONTAINER_RUN_SERVICE_H
 
-#include <stdbool.h>
-
 struct cli;
 struct compose_project;
 struct err;

@@ -3,8 +3,6 @@
 #ifndef WHERRY_CLI_GIT_COMMIT_TRAILER_H
 #define WHERRY_CLI_GIT_COMMIT_TRAILER_H
 
-#include <stdbool.h>
-
 #define COMMIT_TRAILER "Wherry-Accept: dangerous"
 
 /* Return true if a line of the commit's @message after the subject is COMMIT_TRAILER, in any case.

@@ -6,8 +6,6 @@
 #ifndef WHERRY_CLI_GIT_DOCKERFILE_PROJECT_H
 #define WHERRY_CLI_GIT_DOCKERFILE_PROJECT_H
 
-#include <stdbool.h>
-
 struct cli;
 struct err;
 struct git_settings;

@@ -138,8 +138,8 @@ static int make_home(const struct git_order *order, struct err *err)
 
 /* --- the stage -------------------------------------------------------------------------------- */
 
-_Noreturn static void run_stage(const struct git_order *order, uid_t user, git_stage_cb stage,
-                                int answer_fd)
+[[noreturn]] static void run_stage(const struct git_order *order, uid_t user, git_stage_cb stage,
+                                   int answer_fd)
 {
     const struct sandbox_limits limits = {
         .cpu_s = CPU_S, .data_bytes = MEMORY_BYTES, .processes = PROCESSES_MAX};
@@ -156,8 +156,8 @@ _Noreturn static void run_stage(const struct git_order *order, uid_t user, git_s
 }
 
 /* A process that has unshared its PID namespace cannot start threads, so a child does that. */
-_Noreturn static void run_as_process_1(const struct git_order *order, uid_t user,
-                                       git_stage_cb stage, int answer_fd)
+[[noreturn]] static void run_as_process_1(const struct git_order *order, uid_t user,
+                                          git_stage_cb stage, int answer_fd)
 {
     git_sandbox_follow_parent();
     const pid_t pid = unshare(CLONE_NEWPID) < 0 ? -1 : fork();
@@ -201,7 +201,7 @@ int git_sandbox_run(const struct git_order *order, git_stage_cb stage, struct gi
 static int cleaner_fd = -1;
 static pid_t cleaner_pid;
 
-_Noreturn static void run_cleaner(int fd)
+[[noreturn]] static void run_cleaner(int fd)
 {
     char byte;
     git_sandbox_follow_parent();

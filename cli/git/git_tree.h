@@ -6,7 +6,6 @@
 #ifndef WHERRY_CLI_GIT_GIT_TREE_H
 #define WHERRY_CLI_GIT_GIT_TREE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct err;

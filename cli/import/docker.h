@@ -11,7 +11,6 @@
 #define WHERRY_CLI_IMPORT_DOCKER_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct buf;
 struct err;

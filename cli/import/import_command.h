@@ -8,7 +8,6 @@
 #ifndef WHERRY_CLI_IMPORT_IMPORT_COMMAND_H
 #define WHERRY_CLI_IMPORT_IMPORT_COMMAND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct buf;

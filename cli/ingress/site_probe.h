@@ -5,8 +5,6 @@
 #ifndef WHERRY_CLI_INGRESS_SITE_PROBE_H
 #define WHERRY_CLI_INGRESS_SITE_PROBE_H
 
-#include <stdbool.h>
-
 struct err;
 
 struct site_visit {

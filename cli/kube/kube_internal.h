@@ -26,7 +26,6 @@
 #include "cli/compose/yaml/yaml.h"
 #include "cli/kube/kube.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

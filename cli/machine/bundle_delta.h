@@ -19,8 +19,6 @@
 #ifndef WHERRY_CLI_MACHINE_BUNDLE_DELTA_H
 #define WHERRY_CLI_MACHINE_BUNDLE_DELTA_H
 
-#include <stdbool.h>
-
 struct err;
 
 enum {

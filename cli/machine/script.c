@@ -13,7 +13,7 @@
     extern const char(name)[] __asm__(#name) __attribute__((visibility("hidden")))
 
 #ifdef EMBEDDED_SUM
-_Static_assert(EMBEDDED_SUM >= 0, "makes the preprocessed source change with the files");
+static_assert(EMBEDDED_SUM >= 0, "makes the preprocessed source change with the files");
 #endif
 
 EMBED(common_sh, "cli/machine/common.sh");

@@ -13,8 +13,6 @@
 
 #include "cli/machine/subprocess.h"
 
-#include <stdbool.h>
-
 /* Append to @input the script that runs @step on a remote machine. @step is a NULL-terminated list
  * of the step's name and its arguments. Returns the shell command that reads and runs exactly that
  * script; the caller frees the command. Anything appended to @input afterwards is the step's

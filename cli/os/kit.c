@@ -10,7 +10,7 @@
 
 /* deploy/package.mk makes the archive. */
 #ifdef OS_KIT
-_Static_assert(EMBEDDED_SUM >= 0, "makes the preprocessed source change with the files");
+static_assert(EMBEDDED_SUM >= 0, "makes the preprocessed source change with the files");
 __asm__(".pushsection " SYSTEM_CONSTANTS "\nos_kit: .incbin \"" OS_KIT "\"\n1:\n"
         ".balign 4\nos_kit_bytes: .int 1b - os_kit\n.popsection");
 #endif

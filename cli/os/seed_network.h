@@ -10,8 +10,6 @@
 #ifndef WHERRY_CLI_OS_SEED_NETWORK_H
 #define WHERRY_CLI_OS_SEED_NETWORK_H
 
-#include <stdbool.h>
-
 struct err;
 struct seed_file;
 

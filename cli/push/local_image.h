@@ -11,8 +11,6 @@
 
 #include "cluster/api/api.h"
 
-#include <stdbool.h>
-
 struct err;
 
 struct local_image {

@@ -5,8 +5,6 @@
 #ifndef WHERRY_CLI_RESOURCE_VOLUME_COPY_H
 #define WHERRY_CLI_RESOURCE_VOLUME_COPY_H
 
-#include <stdbool.h>
-
 struct cli;
 struct command;
 struct err;

@@ -6,7 +6,6 @@
 #ifndef WHERRY_CLI_SERVICE_FULL_DISK_H
 #define WHERRY_CLI_SERVICE_FULL_DISK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct cli;

@@ -9,7 +9,6 @@
 #ifndef WHERRY_CLI_SERVICE_SELECTION_H
 #define WHERRY_CLI_SERVICE_SELECTION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct cli;

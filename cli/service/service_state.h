@@ -5,7 +5,6 @@
 #ifndef WHERRY_CLI_SERVICE_SERVICE_STATE_H
 #define WHERRY_CLI_SERVICE_SERVICE_STATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct service_info;

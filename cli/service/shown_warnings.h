@@ -9,8 +9,6 @@
 #ifndef WHERRY_CLI_SERVICE_SHOWN_WARNINGS_H
 #define WHERRY_CLI_SERVICE_SHOWN_WARNINGS_H
 
-#include <stdbool.h>
-
 /* Load the warnings of the last deploy of the project that the text @project identifies. */
 void shown_warnings_begin(const char *project);
 

@@ -10,8 +10,6 @@
 #ifndef WHERRY_CLI_SERVICE_SLOT_ADVICE_H
 #define WHERRY_CLI_SERVICE_SLOT_ADVICE_H
 
-#include <stdbool.h>
-
 struct cli;
 struct deploy_request;
 struct err;

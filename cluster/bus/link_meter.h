@@ -16,7 +16,6 @@
 
 #include "cluster/bus/bus_link.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum {

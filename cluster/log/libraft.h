@@ -12,7 +12,6 @@
 
 #include <raft.h>
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct log_mirror;

@@ -20,7 +20,6 @@
 #include <linux/aio_abi.h>
 #include <linux/fs.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/syscall.h>
 #include <unistd.h>

@@ -15,7 +15,6 @@
 
 #include "cluster/log/libraft.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct log_mirror {

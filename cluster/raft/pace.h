@@ -27,7 +27,6 @@
 #ifndef WHERRY_CLUSTER_RAFT_PACE_H
 #define WHERRY_CLUSTER_RAFT_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct consensus;

@@ -7,7 +7,6 @@
 #ifndef WHERRY_CLUSTER_RAFT_SYNC_METER_H
 #define WHERRY_CLUSTER_RAFT_SYNC_METER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sync_meter {

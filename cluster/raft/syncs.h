@@ -12,7 +12,6 @@
 #ifndef WHERRY_CLUSTER_RAFT_SYNCS_H
 #define WHERRY_CLUSTER_RAFT_SYNCS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct consensus;

@@ -2,6 +2,14 @@
 #
 # The kinds of build, each with its directory $(O) and its options for the compiler and the linker.
 
+GCC_MAJOR = 16
+# For the sanitizers, and to compile for another architecture.
+CLANG = clang-22
+LANGUAGE_FLAGS = -std=gnu23 -D_GNU_SOURCE
+# Without this, GCC's initializers leave padding and the rest of a union undefined. The kernel refuses a union bpf_attr
+# with such bytes, and they would leak into messages and files. clang always clears them.
+ZERO_PADDING = $(if $(findstring clang,$(CC)),,-fzero-init-padding-bits=all)
+
 SAN ?=
 comma := ,
 HOST_ARCH := $(shell dpkg --print-architecture 2>/dev/null)
@@ -18,8 +26,8 @@ objects_in = $(1)/$(2)/%.o $(1)/build/groups/$(2)/%.o
 
 WARN = -Wall -Wextra -Wshadow -Wconversion -Wformat=2 -Wswitch-enum -Wvla -Wmissing-prototypes \
   -Wstrict-prototypes -Wnull-dereference -Wpointer-arith -Wcast-align $(WERROR)
-# A compiler that is newer than Debian 13's knows more warnings. They should not stop a user's build.
-WERROR := $(shell [ "$$(gcc -dumpversion 2>&1 | cut -d. -f1)" -gt 14 ] 2>/dev/null || echo -Werror)
+# A newer compiler knows more warnings. They should not stop a user's build.
+WERROR := $(shell [ "$$($(CC) -dumpversion 2>&1 | cut -d. -f1)" -gt $(GCC_MAJOR) ] 2>/dev/null || echo -Werror)
 HARDENED_CFLAGS = -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIE
 HARDENED_LDFLAGS = -pie -Wl,-z,relro,-z,now
 SYMBOLS =
@@ -46,12 +54,19 @@ MODE_CFLAGS = $(HARDENED_CFLAGS)
 MODE_LDFLAGS = $(HARDENED_LDFLAGS)
 else
 # By clang, and so that fuzz targets can be linked with the same objects. Warnings are the release build's.
-CC := $(filter ccache,$(CC)) clang
+CC := $(filter ccache,$(CC)) $(CLANG)
 CFLAGS ?= -O1 -gline-tables-only
 WARN = -w
 MODE_CFLAGS = -fsanitize=fuzzer-no-link,$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer -fPIC \
   $(if $(findstring address,$(SAN)),-D__SANITIZE_ADDRESS__) $(if $(findstring thread,$(SAN)),-D__SANITIZE_THREAD__)
 MODE_LDFLAGS = -fuse-ld=lld -fsanitize=$(SAN)
 endif
-ALL_CFLAGS = -std=gnu17 -D_GNU_SOURCE -I. -MMD -MP $(WARN) $(OPTIMIZE) $(CFLAGS) $(MODE_CFLAGS)
+ALL_CFLAGS = $(LANGUAGE_FLAGS) $(ZERO_PADDING) -I. -MMD -MP $(WARN) $(OPTIMIZE) $(CFLAGS) $(MODE_CFLAGS)
 ALL_LDFLAGS = $(LDFLAGS) -Wl,--as-needed $(MODE_LDFLAGS)
+
+# An older compiler would only complain about an option.
+.PHONY: has-compiler
+has-compiler:
+	@version=$$($(CC) -dumpversion 2>/dev/null); [ "$${version%%.*}" -ge $(GCC_MAJOR) ] 2>/dev/null || { \
+	  echo "Wherry requires GCC $(GCC_MAJOR) or newer, but '$(strip $(CC))' is $${version:+version }$${version:-missing}:" \
+	    "see \"Build tools\" in docs/start/install.md" >&2; exit 1; }

@@ -21,4 +21,5 @@ cat "$parts"/*.d >"${object%.o}.d"
 echo "  note: the group of ${group#build/groups/} was compiled file by file: $(echo "$said" | grep -m1 -E 'error|warning')"
 # The compiler knows the linker for its architecture.
 [ "$1" != ccache ] || shift
-"$1" -r -nostdlib -o "$object" "$parts"/*.o
+case $2 in --target=*) target=$2 ;; *) target= ;; esac
+"$1" ${target:+"$target"} -r -nostdlib -o "$object" "$parts"/*.o

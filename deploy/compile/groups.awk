@@ -42,6 +42,7 @@ function scan(file,    line, word, in_enum, n, parts, i, guarded) {
         if (line ~ /^[ \t]/ && !in_enum)
             continue
         sub(/ *\/\*.*/, "", line)
+        sub(/^\[\[[a-z_]+\]\] /, "", line)
         split(line, word, /[ (]+/)
         if (line ~ /^#include /) {
             configures[file] = macros[file] != ""

@@ -28,11 +28,11 @@ build/groups/groups.mk: $(GROUPED) $(shell find base store cluster scheduler run
 # obj(SOURCES): the objects that have these sources, and perhaps their neighbours.
 obj = $(sort $(foreach source,$(1),$(O)/$(basename $(or $(GROUP_OF_$(source)),$(source))).o))
 
-$(O)/build/groups/%.o: build/groups/%.c deploy/compile/flags.mk | $(CROSS)
+$(O)/build/groups/%.o: build/groups/%.c deploy/compile/flags.mk | has-compiler $(CROSS)
 	$(call say,CC $*.c and its group)
 	$(Q)deploy/compile/group.sh $< $@ $(CC) $(ALL_CFLAGS)
 
-$(O)/%.o: %.c deploy/compile/flags.mk | $(CROSS)
+$(O)/%.o: %.c deploy/compile/flags.mk | has-compiler $(CROSS)
 	$(call say,CC $<)
 	$(Q)mkdir -p $(@D) && $(CC) $(ALL_CFLAGS) -c -o $@ $<
 

@@ -4,7 +4,7 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <sys/random.h>
 
 enum {
@@ -133,7 +133,7 @@ void compat_explicit_bzero(void *data, size_t len)
 void *compat_reallocarray(void *p, size_t n, size_t size)
 {
     size_t bytes;
-    if (!__builtin_mul_overflow(n, size, &bytes))
+    if (!ckd_mul(&bytes, n, size))
         return realloc(p, bytes);
     errno = ENOMEM;
     return NULL;

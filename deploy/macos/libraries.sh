@@ -5,6 +5,8 @@
 set -euo pipefail
 sources=$(realpath "$1") arch=$2 out=$(realpath -m "$3") zig=$4
 shift 3
+dpkg --compare-versions "$(cmake --version | awk 'NR == 1 {print $3}')" ge 4.4 ||
+    { echo "the client for macOS requires CMake 4.4 or newer" >&2; exit 1; }
 work=$out.new
 rm -rf "$out" "$work"
 mkdir -p "$work"/{lib,include,tools,objects}
@@ -24,6 +26,8 @@ plain() { # plain NAME 'OPTION...' FILE...: a library that needs no configuring
     (cd "$work/objects/$1" && printf '%s\0' "${@:3}" | xargs -0 -n1 -P "$jobs" "$CC" $2 -c && "$AR" rcs "$work/lib/lib$1.a" ./*.o)
 }
 
+# Some of the libraries ask for policies that CMake 4 no longer has.
+export CMAKE_POLICY_VERSION_MINIMUM=3.10
 with_cmake() { # with_cmake NAME OPTION...
     cmake -S "$sources/$1" -B "$work/objects/$1" -DCMAKE_SYSTEM_NAME=Darwin -DCMAKE_INSTALL_NAME_TOOL=true -DCMAKE_AR="$AR" \
         -DCMAKE_RANLIB="$RANLIB" -DCMAKE_INSTALL_PREFIX="$work" -DCMAKE_INSTALL_LIBDIR=lib -DBUILD_SHARED_LIBS=OFF \

@@ -4,7 +4,7 @@
 #   make portable                 build/macos/linux/wherry: the same sources for this machine, for tests
 #   ... URL=ADDRESS LINUX=FOLDER  "machine add" downloads the Linux archives that are in FOLDER from ADDRESS
 #
-# The packages are those of "make deps-macos". Debian has no zig: take version 0.15 from its makers or from conda-forge.
+# The packages are those of "make deps-macos". It also needs CMake 4.4, and zig 0.15 from its makers or from conda-forge.
 
 ZIG ?= zig
 MAC = build/macos
@@ -27,8 +27,8 @@ CLIENT_SRC = $(filter-out $(CLIENT_LEFT_OUT),$(CLI) $(BASE) $(wildcard cluster/a
   deploy/macos/*.c)) $(CLIENT_STORE:%=store/%.c) $(addprefix cluster/,address.c backup.c rpc/wire.c) \
   $(filter $(addprefix build/records/,base/% store/% cluster/% cli/%),$(RECORDS))
 
-CLIENT_CFLAGS = -std=gnu17 -D_GNU_SOURCE -I. -include deploy/macos/compat.h -MMD -MP -ffunction-sections -fdata-sections
-CLIENT_CC_linux = $(CC) $(WARN) -O0 $(CFLAGS)
+CLIENT_CFLAGS = $(LANGUAGE_FLAGS) -I. -include deploy/macos/compat.h -MMD -MP -ffunction-sections -fdata-sections
+CLIENT_CC_linux = $(CC) $(ZERO_PADDING) $(WARN) -O0 $(CFLAGS)
 CLIENT_LINK_linux = -Wl,--gc-sections -lnng $(MSGPACK) -lssl -lcrypto -lfyaml -ljansson -lpthread
 CLIENT_AR_linux = ar
 # A function that macOS 13 lacks must fail the build, not the start of the program.
@@ -73,7 +73,7 @@ endif
 
 .PHONY: deps-macos has-zig macos portable $(MAC)/always
 deps-macos: deps
-	$(call install,cmake dpkg-dev debian-archive-keyring llvm perl xz-utils)
+	$(call install,debian-archive-keyring llvm perl xz-utils)
 
 has-zig:
 	@command -v $(ZIG) >/dev/null || { echo "the client for macOS requires zig 0.15: install it, or set ZIG" >&2; exit 1; }

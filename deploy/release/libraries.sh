@@ -6,6 +6,7 @@
 #   /usr/share/doc/PACKAGE/copyright        of an installed package. NAME and VERSION are those of its source package
 #   ROOT/usr/share/doc/PACKAGE/copyright    of a package that is only unpacked
 #   package-lock.json                       of the web UI, which has the texts in it
+#   gcc=VERSION                             for libgcc, whose license asks for no text beside a binary
 set -euo pipefail
 out=$1
 shift
@@ -27,6 +28,8 @@ mkdir -p "$out"
 for file; do
     if [[ $file == *package-lock.json ]]; then
         jq -r '.packages | del(.[""]) | to_entries[] | "\(.key | sub(".*node_modules/"; "")) \(.value.version)"' "$file"
+    elif [[ $file == gcc=* ]]; then
+        echo "${file/=/ }"
     else
         package=$(basename "${file%/*}")
         install -Dm 644 "$file" "$out/licenses/$package"

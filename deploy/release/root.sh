@@ -13,7 +13,7 @@ inside() {
     unshare --mount sh -ec 'mount --bind "$0" "$0"; cd "$0"; umask 022
         mount -t proc proc proc; mount -t tmpfs run run; mount --rbind /dev dev; mount --rbind /sys sys
         pivot_root . mnt; cd /src; umount -l /mnt; exec env -i "$@"' "$root" \
-        PATH=/usr/sbin:/usr/bin HOME=/root LANG=C.UTF-8 TERM=dumb DEBIAN_FRONTEND=noninteractive \
+        PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root LANG=C.UTF-8 TERM=dumb DEBIAN_FRONTEND=noninteractive \
         ${CC:+"CC=$CC"} ${CFLAGS:+"CFLAGS=$CFLAGS"} ${LDFLAGS:+"LDFLAGS=$LDFLAGS"} \
         ${DEBIAN_SECURITY_MIRROR:+"DEBIAN_SECURITY_MIRROR=$DEBIAN_SECURITY_MIRROR"} "$@"
 }
@@ -21,6 +21,7 @@ inside() {
 build() { inside make -s say= -j"$(nproc)" "$@"; }
 logged() { "$@" >>"$root.log" 2>&1 || { tail "$root.log" >&2; return 1; }; }
 root_install() { logged inside apt-get install -qy --no-install-recommends "$@"; }
+root_toolchain() { logged deploy/compile/toolchain.sh "$root/usr/local" "$@"; }
 
 root_create() { # root_create SUITE
     local mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -1)}
@@ -55,7 +56,8 @@ root_copy_sources() {
 # Prints what decides the result of a build, apart from the sources.
 root_tools() {
     echo "CC=${CC:-} CFLAGS=${CFLAGS:-} LDFLAGS=${LDFLAGS:-}"
-    inside dpkg-query -W '*-dev' '*-dev-*-cross' 'gcc-*' '*llhttp*' binutils gzip tar xz-utils | awk '$2 {print $1, $2}'
+    inside gcc --version | sed 1q
+    inside dpkg-query -W '*-dev' '*-dev-*-cross' 'gcc-*' 'clang-*' '*llhttp*' binutils gzip tar xz-utils | awk '$2 {print $1, $2}'
 }
 
 # root_prepare NUMBER ARCHITECTURE...: create or update the root, ready to build for these.
@@ -68,6 +70,7 @@ root_prepare() {
     logged inside apt-get update -q --error-on=any
     logged inside apt-get upgrade -qy
     root_install make pkg-config rsync dpkg-dev xz-utils libcmocka-dev $(grep -ow ccache <<<"${CC:-}")
+    root_toolchain gcc
     root_copy_sources
     for arch in "${@:2}"; do logged build deps-static PAGE_PACKAGES= ARCH="$arch"; done
     logged build deps-cri PAGE_PACKAGES=

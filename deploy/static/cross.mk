@@ -8,14 +8,18 @@ QEMU_amd64 = qemu-x86_64-static
 QEMU_arm64 = qemu-aarch64-static
 TRIPLET = $(or $(TRIPLET_$(ARCH)),$(error unsupported architecture '$(ARCH)': expected amd64 or arm64))
 SYSROOT = build/libraries-$(ARCH)
-MUSL_GCC = musl-gcc
+# Debian's musl-gcc would run Debian's compiler.
+MUSL = /usr/lib/$(TRIPLET:gnu=musl)
+MUSL_CC = $(filter-out ccache,$(if $(SAN),gcc,$(CC))) -specs=$(MUSL)/musl-gcc.specs
 STRIP = strip
 OBJCOPY = objcopy
 
 ifneq ($(ARCH),$(HOST_ARCH))
 CROSS = $(SYSROOT)
-CC := $(if $(findstring ccache,$(CC)),ccache )$(TRIPLET)-gcc
-MUSL_GCC = $(TRIPLET)-gcc -specs=$(SYSROOT)/usr/lib/$(TRIPLET:gnu=musl)/musl-gcc.specs
+# Debian's cross compiler is too old, so only its linker and libgcc are used.
+CC := $(filter ccache,$(CC)) $(CLANG) --target=$(TRIPLET)
+WARN = -Wall -Werror
+MUSL_CC = $(CC) -nostdlibinc -isystem $(SYSROOT)$(subst /lib/,/include/,$(MUSL)) -B$(SYSROOT)$(MUSL) -L$(SYSROOT)$(MUSL)
 STRIP = $(TRIPLET)-strip
 OBJCOPY = $(TRIPLET)-objcopy
 RUN = $(QEMU_$(ARCH)) -L /usr/$(TRIPLET)
@@ -23,4 +27,4 @@ ALL_CFLAGS += -isystem $(SYSROOT)/usr/include -isystem $(SYSROOT)/usr/include/$(
 endif
 
 # Debug symbols are found by the build ID, which musl's compiler leaves out unless asked.
-MUSL_GCC += $(if $(SYMBOLS),-Wl$(comma)--build-id)
+MUSL_CC += $(if $(SYMBOLS),-Wl$(comma)--build-id)

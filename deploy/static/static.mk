@@ -11,7 +11,7 @@
 # building every library.
 
 STATIC_PACKAGES = libmbedtls-dev liblz4-dev libnghttp2-dev libzstd-dev zlib1g-dev libbrotli-dev liblzma-dev libbz2-dev
-CROSS_PACKAGES = gcc-$(subst _,-,$(TRIPLET)) libc6-dev-$(ARCH)-cross qemu-user-static debian-archive-keyring
+CROSS_PACKAGES = $(CLANG) gcc-$(subst _,-,$(TRIPLET)) libc6-dev-$(ARCH)-cross qemu-user-static debian-archive-keyring
 
 # Debian 12 calls it libuv_a.
 STATIC_UV := $(if $(wildcard /usr/lib/*/libuv_a.a),-luv_a,-luv)
@@ -33,7 +33,7 @@ LIBS = -L$(SYSROOT)/usr/lib/$(TRIPLET) -Wl,--start-group $(STATIC_LIBS) -Wl,--en
 FETCH_LIBS =
 endif
 
-LINKED_PACKAGES = $(filter lib%-dev uthash-dev,$(PACKAGES)) $(STATIC_PACKAGES) musl-dev
+LINKED_PACKAGES = $(filter-out libc6-dev,$(filter lib%-dev uthash-dev,$(PACKAGES))) $(STATIC_PACKAGES) musl-dev
 # In Debian 13, libmsgpack-dev only depends on this one.
 LINKED_PACKAGES += $(if $(filter -lmsgpack-c,$(MSGPACK)),libmsgpack-c-dev)
 LINKED_PACKAGES += $(if $(LLHTTP_LIBS),libllhttp-dev)

@@ -29,9 +29,6 @@ for deb in "$work"/debs/*.deb; do
     dpkg-deb -x "$deb" "$work/root"
     dpkg-deb -W --showformat '${Package}:${Architecture} ${Version}\n' "$deb" >>"$work/root/versions"
 done
-for specs in "$work"/root/usr/lib/*/musl-gcc.specs; do # they name folders of the system
-    [ ! -e "$specs" ] || sed -i "s,/usr/,$(realpath -m "$out")/usr/,g" "$specs"
-done
 touch "$work/root"
 mv "$work/root" "$out"
 rm -rf "$work"

@@ -31,7 +31,6 @@
 
 #include "node/common/job_pools.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct controller;

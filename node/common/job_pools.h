@@ -11,8 +11,6 @@
 #include "node/common/job.h"
 #include "store/quota/fair_share.h"
 
-#include <stdbool.h>
-
 struct daemon;
 
 /* Pools stop in this order, so a job's completion callback may start a new job only in a later

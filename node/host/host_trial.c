@@ -153,7 +153,7 @@ static void try_all(const struct trial *t)
 
 typedef void (*trial_cb)(const struct trial *t);
 
-_Noreturn static void run_child(trial_cb trial, const struct trial *t)
+[[noreturn]] static void run_child(trial_cb trial, const struct trial *t)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     signal(SIGALRM, SIG_DFL);

@@ -4,8 +4,6 @@
 #ifndef WHERRY_NODE_HOST_TRIAL_STEPS_H
 #define WHERRY_NODE_HOST_TRIAL_STEPS_H
 
-#include <stdbool.h>
-
 struct err;
 struct runtime;
 

@@ -10,8 +10,6 @@
 #ifndef WHERRY_NODE_PLAN_SAFE_DEFAULTS_H
 #define WHERRY_NODE_PLAN_SAFE_DEFAULTS_H
 
-#include <stdbool.h>
-
 struct deploy_request;
 struct store;
 

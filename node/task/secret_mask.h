@@ -17,7 +17,6 @@
 #ifndef WHERRY_NODE_TASK_SECRET_MASK_H
 #define WHERRY_NODE_TASK_SECRET_MASK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

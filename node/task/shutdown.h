@@ -13,8 +13,6 @@
 #ifndef WHERRY_NODE_TASK_SHUTDOWN_H
 #define WHERRY_NODE_TASK_SHUTDOWN_H
 
-#include <stdbool.h>
-
 struct daemon;
 
 /* Find out in the background whether the machine is shutting down, and if so stop the containers.

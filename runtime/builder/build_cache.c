@@ -37,7 +37,7 @@ int64_t builder_room(const struct runtime *rt)
     return disk.free - (reserve > RESERVE_MIN ? reserve : RESERVE_MIN);
 }
 
-static _Thread_local int64_t measured; /* nftw(3) passes no argument on */
+static thread_local int64_t measured; /* nftw(3) passes no argument on */
 
 static int measure_one(const char *path, const struct stat *st, int kind, struct FTW *place)
 {

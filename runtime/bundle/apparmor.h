@@ -13,8 +13,6 @@
 
 #include "base/container/apparmor_name.h"
 
-#include <stdbool.h>
-
 #define APPARMOR_PERMISSIVE "wherry-permissive"
 
 struct container_spec;

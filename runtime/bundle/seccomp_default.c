@@ -176,7 +176,7 @@ static const char *const clone_call[] = {"clone", NULL}, *const clone3_call[] = 
 #define IOCTL_NOT(request, bit)                                                                    \
     IOCTL_ALLOW(0x2000 | 1 << (bit), ((request)&0x2000) | (~(request)&1 << (bit)))
 #define IOCTL_NEITHER(bit) IOCTL_NOT(SET_PROJECT, bit), IOCTL_NOT(SET_FLAGS, bit)
-_Static_assert((SET_PROJECT ^ SET_FLAGS) & 0x2000, "bit 13 tells them apart");
+static_assert((SET_PROJECT ^ SET_FLAGS) & 0x2000, "bit 13 tells them apart");
 
 static const struct seccomp_rule rules[] = {
     {ALLOW(allowed)},
@@ -239,7 +239,7 @@ static const struct seccomp_rule rules[] = {
     {DENY(socket_call, EAFNOSUPPORT), WHERE(0, "EQ", AF_ALG, 0)},
     {DENY(socket_call, EAFNOSUPPORT), WHERE(0, "EQ", AF_VSOCK, 0)},
 };
-_Static_assert(AF_ALG + 1 == AF_NFC && AF_NFC + 1 == AF_VSOCK, "neighbours");
+static_assert(AF_ALG + 1 == AF_NFC && AF_NFC + 1 == AF_VSOCK, "neighbours");
 
 static const struct seccomp_profile profile = {.default_action = "SCMP_ACT_ERRNO",
                                                .default_errnum = ENOSYS,

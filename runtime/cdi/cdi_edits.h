@@ -10,7 +10,6 @@
 #define WHERRY_RUNTIME_CDI_CDI_EDITS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct err;
 

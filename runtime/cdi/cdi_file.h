@@ -7,7 +7,6 @@
 #define WHERRY_RUNTIME_CDI_CDI_FILE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct err;
 

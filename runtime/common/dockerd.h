@@ -9,7 +9,6 @@
 #ifndef WHERRY_RUNTIME_COMMON_DOCKERD_H
 #define WHERRY_RUNTIME_COMMON_DOCKERD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Its strings have only characters that are safe in a shell command. */

@@ -10,7 +10,6 @@
 #ifndef WHERRY_RUNTIME_COMMON_FILE_STAMPS_H
 #define WHERRY_RUNTIME_COMMON_FILE_STAMPS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef WHERRY_RUNTIME_COMMON_STALE_CODE_H
 #define WHERRY_RUNTIME_COMMON_STALE_CODE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Return the path of the first program or library of process @pid that has been replaced or

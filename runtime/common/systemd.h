@@ -8,8 +8,6 @@
 #ifndef WHERRY_RUNTIME_COMMON_SYSTEMD_H
 #define WHERRY_RUNTIME_COMMON_SYSTEMD_H
 
-#include <stdbool.h>
-
 #define SYSTEMD_SCOPE ".scope"
 /* If a bundle sets this to "", crun uses the scope itself as runc does, and no cgroup inside it. */
 #define SYSTEMD_SUBGROUP_ANNOTATION "run.oci.systemd.subgroup"

@@ -10,7 +10,6 @@
 #define WHERRY_RUNTIME_COMMON_TREE_SIZE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct tree_size {

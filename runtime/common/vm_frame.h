@@ -13,7 +13,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The name of two directories. The one in the data directory holds the guest's kernel. The one in a

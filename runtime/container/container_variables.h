@@ -10,7 +10,6 @@
 #ifndef WHERRY_RUNTIME_CONTAINER_CONTAINER_VARIABLES_H
 #define WHERRY_RUNTIME_CONTAINER_CONTAINER_VARIABLES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct buf;

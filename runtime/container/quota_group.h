@@ -12,7 +12,6 @@
 #ifndef WHERRY_RUNTIME_CONTAINER_QUOTA_GROUP_H
 #define WHERRY_RUNTIME_CONTAINER_QUOTA_GROUP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -55,7 +55,7 @@ $(CRI_HEADER): $(CRI_PROTO) runtime/cri/generate.sh
 $(O)/cri-api.o: $(CRI_HEADER)
 	@mkdir -p $(@D)
 	$(call say,CC build/cri/api.pb-c.c)
-	$(Q)$(CC) -std=gnu17 $(if $(SYMBOLS),$(MODE_CFLAGS),-O0 -fPIE) -w -DNDEBUG -ffunction-sections -c -o $@ build/cri/api.pb-c.c
+	$(Q)$(CC) $(LANGUAGE_FLAGS) $(if $(SYMBOLS),$(MODE_CFLAGS),-O0 -fPIE) -w -DNDEBUG -ffunction-sections -c -o $@ build/cri/api.pb-c.c
 
 $(call obj,$(CRI_SRC) $(CRI_TEST_SRC)): $(CRI_HEADER)
 $(call obj,$(CRI_SRC) $(CRI_TEST_SRC)): ALL_CFLAGS += $(CRI_CFLAGS)

@@ -8,8 +8,6 @@
 #include "base/log.h"
 #include "runtime/cri/common/cri.h"
 
-#include <stdbool.h>
-
 struct arena;
 struct err;
 

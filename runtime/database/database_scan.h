@@ -9,7 +9,6 @@
 #define WHERRY_RUNTIME_DATABASE_DATABASE_SCAN_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -26,7 +26,7 @@ enum {
 
 /* --- inside the sandbox ----------------------------------------------------------------------- */
 
-_Noreturn static void leave(int status, const char *message)
+[[noreturn]] static void leave(int status, const char *message)
 {
     dprintf(STDERR_FILENO, "%.*s", MESSAGE_BYTES, message);
     _exit(status);
@@ -40,7 +40,7 @@ static bool is_from_newer_sqlite(void)
            ntohl(version) > (uint32_t)sqlite3_libversion_number();
 }
 
-_Noreturn static void leave_with_error(sqlite3 *db)
+[[noreturn]] static void leave_with_error(sqlite3 *db)
 {
     const int code = sqlite3_errcode(db);
     const char *text = sqlite3_errmsg(db);

@@ -30,6 +30,6 @@ int sqlite_helper_run(const struct runtime *rt, enum sqlite_task task, const cha
                       const atomic_bool *cancel, struct err *err);
 
 /* The main function of the helper process. @argument is its only command-line argument. */
-_Noreturn void sqlite_helper_main(const char *argument);
+[[noreturn]] void sqlite_helper_main(const char *argument);
 
 #endif

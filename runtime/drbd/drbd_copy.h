@@ -11,7 +11,6 @@
 #ifndef WHERRY_RUNTIME_DRBD_DRBD_COPY_H
 #define WHERRY_RUNTIME_DRBD_DRBD_COPY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

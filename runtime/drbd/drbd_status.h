@@ -7,7 +7,6 @@
 #ifndef WHERRY_RUNTIME_DRBD_DRBD_STATUS_H
 #define WHERRY_RUNTIME_DRBD_DRBD_STATUS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct buf;

@@ -5,8 +5,6 @@
 #ifndef WHERRY_RUNTIME_DRBD_TOOL_H
 #define WHERRY_RUNTIME_DRBD_TOOL_H
 
-#include <stdbool.h>
-
 struct err;
 
 /* Build a NULL-terminated argv for tool_run(). */

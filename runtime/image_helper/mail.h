@@ -6,7 +6,6 @@
 #define WHERRY_RUNTIME_IMAGE_HELPER_MAIL_H
 
 #include <curl/curl.h>
-#include <stdbool.h>
 
 struct err;
 

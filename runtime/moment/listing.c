@@ -40,7 +40,7 @@ struct listing_walk {
     struct err *err;
     bool lacks_listxattrat;
     char names[XATTR_LIST_MAX], value[XATTR_SIZE_MAX];
-    _Alignas(struct dirent64) char dirents[NAMES_BUFFER_BYTES];
+    alignas(struct dirent64) char dirents[NAMES_BUFFER_BYTES];
 };
 
 static int64_t change_time_of(const struct stat *st)

@@ -10,7 +10,6 @@
 #ifndef WHERRY_RUNTIME_MOMENT_SHADOW_H
 #define WHERRY_RUNTIME_MOMENT_SHADOW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

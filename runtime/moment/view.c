@@ -41,8 +41,8 @@ struct view {
     pthread_t thread;
     struct moment_file *files[OPEN_FILES_MAX];
     struct err failure;
-    _Alignas(uint64_t) char request[REQUEST_BYTES + 1];
-    _Alignas(uint64_t) char reply[REPLY_BYTES];
+    alignas(uint64_t) char request[REQUEST_BYTES + 1];
+    alignas(uint64_t) char reply[REPLY_BYTES];
 };
 
 /* --- requests ---------------------------------------------------------------------------------

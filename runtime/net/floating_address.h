@@ -10,7 +10,6 @@
 #define WHERRY_RUNTIME_NET_FLOATING_ADDRESS_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct err;

@@ -11,8 +11,6 @@
 #ifndef WHERRY_RUNTIME_NET_FORWARDING_H
 #define WHERRY_RUNTIME_NET_FORWARDING_H
 
-#include <stdbool.h>
-
 struct err;
 struct netdevs;
 

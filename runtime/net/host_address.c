@@ -203,7 +203,7 @@ int host_address_watch_open(bool four, struct err *err)
 
 bool host_address_watch_read(int fd)
 {
-    _Alignas(struct nlmsghdr) char bytes[WATCH_BYTES];
+    alignas(struct nlmsghdr) char bytes[WATCH_BYTES];
     bool changed = false;
     for (int len; (len = (int)recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT)) > 0;)
         for (const struct nlmsghdr *msg = (void *)bytes; mnl_nlmsg_ok(msg, len);

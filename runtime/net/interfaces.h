@@ -16,7 +16,6 @@
 #ifndef WHERRY_RUNTIME_NET_INTERFACES_H
 #define WHERRY_RUNTIME_NET_INTERFACES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct buf;

@@ -13,7 +13,6 @@
 #define WHERRY_RUNTIME_NET_NETCHECK_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct err;

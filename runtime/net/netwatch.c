@@ -105,7 +105,7 @@ static enum netwatch_change judge_event(const struct nlmsghdr *msg)
 
 enum netwatch_change netwatch_read(int fd)
 {
-    _Alignas(struct nlmsghdr) char buffer[RECEIVE_BYTES];
+    alignas(struct nlmsghdr) char buffer[RECEIVE_BYTES];
     enum netwatch_change change = NETWATCH_NONE;
     for (;;) {
         ssize_t got = recv(fd, buffer, sizeof(buffer), 0);

@@ -7,7 +7,6 @@
 #ifndef WHERRY_RUNTIME_NET_PACKET_CHECKSUM_H
 #define WHERRY_RUNTIME_NET_PACKET_CHECKSUM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

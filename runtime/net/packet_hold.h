@@ -12,7 +12,6 @@
 #ifndef WHERRY_RUNTIME_NET_PACKET_HOLD_H
 #define WHERRY_RUNTIME_NET_PACKET_HOLD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef WHERRY_RUNTIME_NET_TCP_CONNECTIONS_H
 #define WHERRY_RUNTIME_NET_TCP_CONNECTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,7 +13,6 @@
 #ifndef WHERRY_RUNTIME_NET_TRAFFIC_WATCH_H
 #define WHERRY_RUNTIME_NET_TRAFFIC_WATCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_ERRORS_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_ERRORS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct err;

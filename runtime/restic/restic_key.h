@@ -6,7 +6,6 @@
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_KEY_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_KEY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct buf;

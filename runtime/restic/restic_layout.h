@@ -8,8 +8,6 @@
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_LAYOUT_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_LAYOUT_H
 
-#include <stdbool.h>
-
 struct err;
 struct restic_snapshot;
 

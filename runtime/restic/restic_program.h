@@ -6,8 +6,6 @@
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_PROGRAM_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_PROGRAM_H
 
-#include <stdbool.h>
-
 struct err;
 
 /* Return the path of the program @name: "restic", "ssh", "sftp" or "curl". The caller frees the

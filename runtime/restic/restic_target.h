@@ -5,7 +5,6 @@
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_TARGET_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_TARGET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct err;

@@ -34,8 +34,8 @@ struct member {
     char *runsc, *root, *id, *procs;
 };
 
-_Noreturn static void become_runsc(const struct member *m, const char *command, const char *first,
-                                   const char *second)
+[[noreturn]] static void become_runsc(const struct member *m, const char *command,
+                                      const char *first, const char *second)
 {
     sigset_t none;
     sigemptyset(&none);

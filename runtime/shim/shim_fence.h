@@ -11,8 +11,6 @@
 #ifndef WHERRY_RUNTIME_SHIM_SHIM_FENCE_H
 #define WHERRY_RUNTIME_SHIM_SHIM_FENCE_H
 
-#include <stdbool.h>
-
 #define FENCE_PROGRAM         "drbd-helper"
 #define FENCE_RESOURCE_PREFIX "wherry-"
 #define FENCE_PERMIT_SUFFIX   ".permit"

@@ -8,7 +8,6 @@
 #ifndef WHERRY_RUNTIME_SWAP_SWAP_LIMITS_H
 #define WHERRY_RUNTIME_SWAP_SWAP_LIMITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct runtime;

@@ -9,7 +9,6 @@
 #define WHERRY_RUNTIME_SWAP_SWAP_OUT_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct runtime;

@@ -19,7 +19,6 @@
 #define WHERRY_RUNTIME_SWAP_WORKING_SET_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct cached_programs;

@@ -72,7 +72,7 @@ static int write_request(struct program *p, const struct buf *request, struct er
     return file_write_fast("process", process, strlen(str_or_empty(process)), 0600, err);
 }
 
-_Noreturn static void run_crun(const struct program *p, const char *dir, const int *fds)
+[[noreturn]] static void run_crun(const struct program *p, const char *dir, const int *fds)
 {
     for (int i = 0; i < 3; i++)
         dup2(fds[i], i);

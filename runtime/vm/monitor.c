@@ -54,7 +54,7 @@ static pid_t fork_helper(uid_t uid, int console, const int *fds, int n)
 }
 
 /* Run the words of @command, and @last, which may have blanks or be NULL. */
-_Noreturn static void run(char *command, char *last)
+[[noreturn]] static void run(char *command, char *last)
 {
     check(command);
     char *argv[WORDS_MAX + 2] = {0};
@@ -89,7 +89,7 @@ static int open_socket(const char *path, uid_t owner, int *ret_listener, int *re
 
 /* The one that came with QEMU up to version 7 has other options than its successor. Without
  * CAP_MKNOD a guest cannot leave device files in a volume. */
-_Noreturn static void run_virtiofsd(const char *path)
+[[noreturn]] static void run_virtiofsd(const char *path)
 {
     const char *options = str_starts(path, "/usr/lib/qemu/")
                               ? "-o source=" VM_SHARE
@@ -136,7 +136,7 @@ static char *kernel_options(bool kvm)
     return str_printf("%s tsc=reliable tsc_early_khz=%.0f lpj=%.0f", always, khz, khz * 4);
 }
 
-_Noreturn static void run_qemu(json_t *machine, const struct vm_network *net)
+[[noreturn]] static void run_qemu(json_t *machine, const struct vm_network *net)
 {
     struct buf c = BUF_INIT;
     bool kvm = json_is_true(json_object_get(machine, "kvm"));

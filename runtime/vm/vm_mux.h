@@ -10,7 +10,6 @@
 #ifndef WHERRY_RUNTIME_VM_VM_MUX_H
 #define WHERRY_RUNTIME_VM_VM_MUX_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum mux_kind {

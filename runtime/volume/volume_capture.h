@@ -11,7 +11,6 @@
 #define WHERRY_RUNTIME_VOLUME_VOLUME_CAPTURE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

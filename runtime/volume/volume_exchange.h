@@ -19,7 +19,6 @@
 #ifndef WHERRY_RUNTIME_VOLUME_VOLUME_EXCHANGE_H
 #define WHERRY_RUNTIME_VOLUME_VOLUME_EXCHANGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct err;

@@ -12,7 +12,6 @@
 #ifndef WHERRY_RUNTIME_VOLUME_VOLUME_FILES_H
 #define WHERRY_RUNTIME_VOLUME_VOLUME_FILES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef WHERRY_RUNTIME_VOLUME_VOLUME_REPLACE_H
 #define WHERRY_RUNTIME_VOLUME_VOLUME_REPLACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct err;

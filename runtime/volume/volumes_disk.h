@@ -10,8 +10,6 @@
 #ifndef WHERRY_RUNTIME_VOLUME_VOLUMES_DISK_H
 #define WHERRY_RUNTIME_VOLUME_VOLUMES_DISK_H
 
-#include <stdbool.h>
-
 struct err;
 struct runtime;
 

@@ -436,8 +436,8 @@ static void test_written(struct state_check *c, const struct written_row *writte
         record_release(type, row);
 }
 
-static _Noreturn void abort_with_rows(const struct store *store, int number, const char *cause,
-                                      const struct buf *rows)
+[[noreturn]] static void abort_with_rows(const struct store *store, int number, const char *cause,
+                                         const struct buf *rows)
 {
     fprintf(stderr,
             "invariant %d of store/apply/state_check.h is broken after %s, at index %" PRId64

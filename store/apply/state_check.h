@@ -38,8 +38,6 @@
 #ifndef WHERRY_STORE_APPLY_STATE_CHECK_H
 #define WHERRY_STORE_APPLY_STATE_CHECK_H
 
-#include <stdbool.h>
-
 struct buf;
 struct state_check;
 struct store;

@@ -4,8 +4,6 @@
 #include "base/base.h"
 #include "store/db/internal.h"
 
-#include <stdalign.h>
-
 /* One state of a table. Its rows are shallow copies of those in the other lists that have them. */
 struct row_list {
     size_t holders; /* the borrowers, and the cache while this is its newest list */

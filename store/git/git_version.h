@@ -11,8 +11,6 @@
 #ifndef WHERRY_STORE_GIT_GIT_VERSION_H
 #define WHERRY_STORE_GIT_GIT_VERSION_H
 
-#include <stdbool.h>
-
 enum {
     GIT_VERSION_LEVEL = 11, /* below this feature level, tags are ordered by git_tag_compare() */
 };

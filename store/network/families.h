@@ -8,7 +8,6 @@
 #ifndef WHERRY_STORE_NETWORK_FAMILIES_H
 #define WHERRY_STORE_NETWORK_FAMILIES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct node;

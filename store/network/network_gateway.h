@@ -9,7 +9,6 @@
 #define WHERRY_STORE_NETWORK_NETWORK_GATEWAY_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 
 struct network;
 

@@ -8,8 +8,6 @@
 #ifndef WHERRY_STORE_NETWORK_TASK_NETWORK_H
 #define WHERRY_STORE_NETWORK_TASK_NETWORK_H
 
-#include <stdbool.h>
-
 struct spec;
 
 enum {

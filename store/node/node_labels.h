@@ -9,7 +9,6 @@
 #ifndef WHERRY_STORE_NODE_NODE_LABELS_H
 #define WHERRY_STORE_NODE_NODE_LABELS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct constraint;

@@ -10,6 +10,8 @@
 #include "store/spec/sidecars.h"
 #include "store/store.h"
 
+#include <stdckdint.h>
+
 /* --- demand ------------------------------------------------------------------------------------
  */
 
@@ -112,8 +114,7 @@ void quota_each_service(struct store *store, const struct stack_quota *quota,
 static void add_times(int64_t *sum, int64_t each, int64_t times)
 {
     int64_t all;
-    if (each > 0 &&
-        (__builtin_mul_overflow(each, times, &all) || __builtin_add_overflow(*sum, all, sum)))
+    if (each > 0 && (ckd_mul(&all, each, times) || ckd_add(sum, *sum, all)))
         *sum = INT64_MAX;
 }
 

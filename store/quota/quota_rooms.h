@@ -9,7 +9,6 @@
 #ifndef WHERRY_STORE_QUOTA_QUOTA_ROOMS_H
 #define WHERRY_STORE_QUOTA_QUOTA_ROOMS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef WHERRY_STORE_SPEC_COMPANION_H
 #define WHERRY_STORE_SPEC_COMPANION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct service;

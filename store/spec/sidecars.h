@@ -14,7 +14,6 @@
 #ifndef WHERRY_STORE_SPEC_SIDECARS_H
 #define WHERRY_STORE_SPEC_SIDECARS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,8 +6,6 @@
 #ifndef WHERRY_STORE_TASK_TASK_SUMMARY_H
 #define WHERRY_STORE_TASK_TASK_SUMMARY_H
 
-#include <stdbool.h>
-
 struct task;
 
 /*

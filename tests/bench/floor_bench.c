@@ -29,7 +29,7 @@ struct member {
     int log;
 };
 
-static _Alignas(BLOCK) const char block[BLOCK] = {1};
+static alignas(BLOCK) const char block[BLOCK] = {1};
 
 static void write_log(const struct member *m)
 {

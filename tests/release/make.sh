@@ -39,7 +39,7 @@ step() {
 
 image=$LAB_RUN/image
 mkdir -p "$image/root/data"
-step musl-gcc -std=gnu17 -D_GNU_SOURCE -Os -static -s -Wl,--build-id=none -o "$image/root/hold" "$release/hold.c"
+step env REALGCC=gcc musl-gcc -std=gnu23 -D_GNU_SOURCE -Os -static -s -Wl,--build-id=none -o "$image/root/hold" "$release/hold.c"
 step tar --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner -C "$image/root" -cf "$image/layer.tar" hold data
 jq -n --arg d "sha256:$(sha256sum "$image/layer.tar" | cut -d' ' -f1)" \
     '{architecture: "amd64", os: "linux", created: "2020-01-01T00:00:00Z", config: {Entrypoint: ["/hold"], Cmd: ["wait"]},

@@ -43,7 +43,7 @@ previous_build() {
     rm -rf "$source" "$previous.new" && mkdir -p "$source" &&
         history archive "$commit" | tar -xC "$source" &&
         env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -C "$source" -s -j"$(nproc)" -f "$makefile" \
-            TOP="$top" CC=clang CFLAGS="-O0 -g0" WARN=-w PAGE=no wherry wherry-shim wherry-image &&
+            TOP="$top" CC=clang-22 CFLAGS="-O0 -g0" WARN=-w PAGE=no wherry wherry-shim wherry-image &&
         mkdir "$previous.new" && mv "$source"/wherry{,-shim,-image} "$previous.new" &&
         rm -rf "$source" && mv "$previous.new" "$previous"
 } 9>"$top/build/previous.lock"

@@ -20,11 +20,12 @@ from_package() { # from_package NAME DEBIAN
 
 from_source() {
     root_install git make
+    root_toolchain gcc node
     git -c safe.directory='*' clone -q --bare --single-branch "file://$PWD" "$root/src/wherry.git"
     # npm reaches its registry as it does on this machine.
     local name npm=(NODE_EXTRA_CA_CERTS=/src/authorities.crt)
     cp "${NODE_EXTRA_CA_CERTS:-/etc/ssl/certs/ca-certificates.crt}" "$root/src/authorities.crt"
-    for name in COREPACK_NPM_REGISTRY npm_config_registry https_proxy; do [ -z "${!name:-}" ] || npm+=("$name=${!name}"); done
+    for name in npm_config_registry https_proxy; do [ -z "${!name:-}" ] || npm+=("$name=${!name}"); done
     inside sh -c 'useradd -m user && chown -R user /src'
     logged inside runuser -u user -- git clone file:///src/wherry.git
     logged inside make -C wherry deps

@@ -4,7 +4,6 @@
 #define WHERRY_TESTS_UNIT_OBSTACLE_H
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>

@@ -6,8 +6,6 @@
 #ifndef WHERRY_CLI_COMPOSE_YAML_TEXT_ENCODING_H
 #define WHERRY_CLI_COMPOSE_YAML_TEXT_ENCODING_H
 
-#include <stdbool.h>
-
 struct buf;
 struct yaml_error;
 

@@ -7,7 +7,6 @@
 #ifndef WHERRY_CLI_KUBE_WORKLOAD_QUANTITY_H
 #define WHERRY_CLI_KUBE_WORKLOAD_QUANTITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Parse @text, and set *@ret_milli to the amount in thousandths, rounded up. Returns false if the

@@ -9,7 +9,6 @@
 #ifndef WHERRY_CLI_KUBE_WORKLOAD_TEMPLATE_H
 #define WHERRY_CLI_KUBE_WORKLOAD_TEMPLATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct buf;

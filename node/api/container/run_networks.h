@@ -7,8 +7,6 @@
 #ifndef WHERRY_NODE_API_CONTAINER_RUN_NETWORKS_H
 #define WHERRY_NODE_API_CONTAINER_RUN_NETWORKS_H
 
-#include <stdbool.h>
-
 struct api_call;
 struct change_solo_act;
 struct service;

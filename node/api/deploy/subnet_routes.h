@@ -10,7 +10,6 @@
 #ifndef WHERRY_NODE_API_DEPLOY_SUBNET_ROUTES_H
 #define WHERRY_NODE_API_DEPLOY_SUBNET_ROUTES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct api_call;

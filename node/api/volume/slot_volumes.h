@@ -12,8 +12,6 @@
 #ifndef WHERRY_NODE_API_VOLUME_SLOT_VOLUMES_H
 #define WHERRY_NODE_API_VOLUME_SLOT_VOLUMES_H
 
-#include <stdbool.h>
-
 struct daemon;
 struct slot_volumes;
 struct volume_info;

@@ -13,7 +13,6 @@
 #ifndef WHERRY_NODE_AUTOMATION_AUTOSCALE_AUTOSCALER_H
 #define WHERRY_NODE_AUTOMATION_AUTOSCALE_AUTOSCALER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct autoscaler;

@@ -165,6 +165,6 @@ static void work(void *arg)
 void git_task_run(struct git_task *t, job_done_cb done)
 {
     struct daemon *d = t->gitops->daemon;
-    _Static_assert(GIT_POLLS_AT_ONCE + GIT_PROCESSES_AT_ONCE <= POOL_GIT_THREADS, "no job waits");
+    static_assert(GIT_POLLS_AT_ONCE + GIT_PROCESSES_AT_ONCE <= POOL_GIT_THREADS, "no job waits");
     daemon_job(d, POOL_GIT, work, done, t);
 }

@@ -12,8 +12,6 @@
 
 #include "base/err.h"
 
-#include <stdbool.h>
-
 struct audit_action;
 struct callers;
 struct daemon;

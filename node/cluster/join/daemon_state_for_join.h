@@ -5,8 +5,6 @@
 #ifndef WHERRY_NODE_CLUSTER_JOIN_DAEMON_STATE_FOR_JOIN_H
 #define WHERRY_NODE_CLUSTER_JOIN_DAEMON_STATE_FOR_JOIN_H
 
-#include <stdbool.h>
-
 struct join_parts {
     struct repair *repair; /* set while this node waits for a new Raft log to replace its own */
     const char *awaited;   /* the status text while the machine has no address yet */

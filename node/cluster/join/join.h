@@ -13,7 +13,6 @@
 
 #include "store/model.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct bus_stranger;

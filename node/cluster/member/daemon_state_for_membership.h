@@ -6,7 +6,6 @@
 #ifndef WHERRY_NODE_CLUSTER_MEMBER_DAEMON_STATE_FOR_MEMBERSHIP_H
 #define WHERRY_NODE_CLUSTER_MEMBER_DAEMON_STATE_FOR_MEMBERSHIP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct daemon;

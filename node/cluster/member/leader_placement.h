@@ -10,7 +10,6 @@
 #ifndef WHERRY_NODE_CLUSTER_MEMBER_LEADER_PLACEMENT_H
 #define WHERRY_NODE_CLUSTER_MEMBER_LEADER_PLACEMENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct daemon;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/cluster/member/nearness.h"
 
-#include <stdbool.h>
 #include <sys/param.h>
 
 static bool is_clearly_less(int64_t distance_ms, int64_t than_ms)

@@ -18,7 +18,6 @@
 #ifndef WHERRY_NODE_CLUSTER_MEMBER_RESERVE_H
 #define WHERRY_NODE_CLUSTER_MEMBER_RESERVE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -6,8 +6,6 @@
 #ifndef WHERRY_NODE_CLUSTER_PEERS_DAEMON_STATE_FOR_PEERS_H
 #define WHERRY_NODE_CLUSTER_PEERS_DAEMON_STATE_FOR_PEERS_H
 
-#include <stdbool.h>
-
 struct daemon;
 
 struct reach_parts {

@@ -9,7 +9,6 @@
 #ifndef WHERRY_NODE_CLUSTER_PEERS_UNRESPONSIVE_H
 #define WHERRY_NODE_CLUSTER_PEERS_UNRESPONSIVE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -17,7 +17,6 @@
 #ifndef WHERRY_NODE_FRONTEND_HTTP_HTTP_H
 #define WHERRY_NODE_FRONTEND_HTTP_HTTP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct buf;

@@ -9,8 +9,6 @@
 #ifndef WHERRY_NODE_FRONTEND_OCI_REGISTRY_OCI_H
 #define WHERRY_NODE_FRONTEND_OCI_REGISTRY_OCI_H
 
-#include <stdbool.h>
-
 struct daemon;
 struct http_request;
 

@@ -5,7 +5,6 @@
 #ifndef WHERRY_NODE_FRONTEND_UI_ASSETS_H
 #define WHERRY_NODE_FRONTEND_UI_ASSETS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct asset {
@@ -22,6 +21,7 @@ struct asset {
 extern const struct asset assets[];
 
 #define ASSETS_MISSING                                                                             \
-    "this wherry binary was built without the web UI: run 'sudo make deps', then rebuild it"
+    "this wherry binary was built without the web UI: install Node.js 26, run 'sudo make deps', "  \
+    "then rebuild it"
 
 #endif

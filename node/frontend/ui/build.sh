@@ -43,9 +43,9 @@ without() {
 [ "${2:-}" != no ] || without "PAGE=no"
 sources=$(cd "$here" && find app build.sh package-lock.json -type f | sort | xargs sha256sum)
 [ ! -e assets.c ] || [ "$sources" != "$(cat sources 2>/dev/null)" ] || exit 0
-command -v npm >/dev/null || command -v corepack >/dev/null || without "npm is missing (run 'sudo make deps' to install it)"
+command -v npm >/dev/null || without "npm is missing (install Node.js 26)"
 command -v esbuild >/dev/null || without "esbuild is missing (run 'sudo make deps' to install it)"
-"$here/fetch.sh" "$here" . || without "npm failed to download the dependencies"
+"$here/fetch.sh" "$here" . || without "npm failed to install the dependencies"
 
 rm -rf out
 bundle() {

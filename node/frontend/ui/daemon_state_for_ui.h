@@ -6,8 +6,6 @@
 #ifndef WHERRY_NODE_FRONTEND_UI_DAEMON_STATE_FOR_UI_H
 #define WHERRY_NODE_FRONTEND_UI_DAEMON_STATE_FOR_UI_H
 
-#include <stdbool.h>
-
 struct page_parts {
     struct login_links *links;     /* single-use login tickets (login_links.h) */
     struct compose_upload *pasted; /* linked list of jobs for uploaded Compose files */

@@ -4,10 +4,7 @@
 # Without them the programs are built without the page. PAGE=no asks for that, also of make deps, deb and tarball.
 
 PAGE ?= yes
-# Debian's npm brings some 400 packages. Its corepack, from Debian 13 on, brings some 20 and fetches npm (fetch.sh).
-# The shell chooses, because a fresh machine has no package lists before the first install.
-NPM_PACKAGE = $$(apt-cache pkgnames node-corepack | grep -x node-corepack || echo npm)
-PAGE_PACKAGES = $(if $(filter no,$(PAGE)),,esbuild $(if $(shell command -v npm || command -v corepack),,$(NPM_PACKAGE)))
+PAGE_PACKAGES = $(if $(filter no,$(PAGE)),,esbuild)
 
 .PHONY: page-look page-required page-copy
 
@@ -18,7 +15,7 @@ build/page/assets.c: page-look
 deb tarball: page-required
 page-required: build/page/assets.c
 	@[ $(PAGE) = no ] || [ -e build/page/licenses.txt ] || \
-	  { echo "the web UI was not built: run 'sudo make deps', or set PAGE=no to package without it" >&2; exit 1; }
+	  { echo "the web UI was not built: install Node.js 26 and run 'sudo make deps', or set PAGE=no to package without it" >&2; exit 1; }
 
 # make page-copy TO=FOLDER: give the built page to a copy of these sources, which then needs no PAGE_PACKAGES.
 page-copy: page-required

@@ -10,8 +10,6 @@
 #ifndef WHERRY_NODE_FRONTEND_WEB_GIT_WEBHOOK_H
 #define WHERRY_NODE_FRONTEND_WEB_GIT_WEBHOOK_H
 
-#include <stdbool.h>
-
 struct daemon;
 struct http_request;
 

@@ -13,8 +13,6 @@
 #ifndef WHERRY_NODE_FRONTEND_WEB_SERVER_NAME_H
 #define WHERRY_NODE_FRONTEND_WEB_SERVER_NAME_H
 
-#include <stdbool.h>
-
 struct daemon;
 struct err;
 struct site;

@@ -238,7 +238,7 @@ static void on_done(void *arg);
  * needs no timer. */
 static void step(struct daemon *d)
 {
-    _Static_assert((int)BUILDER_LANES == POOL_BUILDS_THREADS, "no job waits for a thread");
+    static_assert((int)BUILDER_LANES == POOL_BUILDS_THREADS, "no job waits for a thread");
     for (struct build_job *job = jobs; job; job = job->next) {
         if (job->phase != WAITING)
             continue;

@@ -8,8 +8,6 @@
 #ifndef WHERRY_NODE_IMAGE_BUILDS_BUILDS_H
 #define WHERRY_NODE_IMAGE_BUILDS_BUILDS_H
 
-#include <stdbool.h>
-
 struct api_call;
 struct daemon;
 

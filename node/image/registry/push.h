@@ -6,8 +6,6 @@
 #ifndef WHERRY_NODE_IMAGE_REGISTRY_PUSH_H
 #define WHERRY_NODE_IMAGE_REGISTRY_PUSH_H
 
-#include <stdbool.h>
-
 struct api_call;
 struct daemon;
 

@@ -6,8 +6,6 @@
 #ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_DISK_QUOTAS_H
 #define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_DISK_QUOTAS_H
 
-#include <stdbool.h>
-
 struct health_reply;
 struct store;
 

@@ -5,7 +5,6 @@
 #ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_SWAP_H
 #define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_SWAP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct health_reply;

@@ -6,8 +6,6 @@
 #ifndef WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_TUNNEL_H
 #define WHERRY_NODE_MONITOR_STATUS_DIAGNOSE_TUNNEL_H
 
-#include <stdbool.h>
-
 struct health_reply;
 struct routing_tunnel;
 

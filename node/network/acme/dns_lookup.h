@@ -8,7 +8,6 @@
 #ifndef WHERRY_NODE_NETWORK_ACME_DNS_LOOKUP_H
 #define WHERRY_NODE_NETWORK_ACME_DNS_LOOKUP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct err;

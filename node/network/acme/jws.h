@@ -8,7 +8,6 @@
 #define WHERRY_NODE_NETWORK_ACME_JWS_H
 
 #include <openssl/types.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Return the SHA-256 of @text in base64url. Hashing the result of jws_public_key() gives the key's

@@ -9,7 +9,6 @@
 #ifndef WHERRY_NODE_NETWORK_ACME_SITE_CERT_H
 #define WHERRY_NODE_NETWORK_ACME_SITE_CERT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct buf;

@@ -10,7 +10,6 @@
 #ifndef WHERRY_NODE_NETWORK_INGRESS_INGRESS_H
 #define WHERRY_NODE_NETWORK_INGRESS_INGRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct daemon;

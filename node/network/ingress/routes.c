@@ -179,9 +179,9 @@ static int compare_id(const void *id, const void *row)
     return (a > b) - (a < b);
 }
 
-_Static_assert(offsetof(struct node, id) == 0 && offsetof(struct task, id) == 0 &&
-                   offsetof(struct network, id) == 0,
-               "compare_id() expects the ID first");
+static_assert(offsetof(struct node, id) == 0 && offsetof(struct task, id) == 0 &&
+                  offsetof(struct network, id) == 0,
+              "compare_id() expects the ID first");
 
 /* Returns the row of the list @rows, which is sorted by ID, that has @id; or NULL. */
 #define FIND(rows, id)                                                                             \

@@ -22,7 +22,6 @@
 #ifndef WHERRY_NODE_NETWORK_MESH_MESH_H
 #define WHERRY_NODE_NETWORK_MESH_MESH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

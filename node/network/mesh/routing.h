@@ -12,7 +12,6 @@
 #ifndef WHERRY_NODE_NETWORK_MESH_ROUTING_H
 #define WHERRY_NODE_NETWORK_MESH_ROUTING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

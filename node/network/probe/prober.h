@@ -10,7 +10,6 @@
 #ifndef WHERRY_NODE_NETWORK_PROBE_PROBER_H
 #define WHERRY_NODE_NETWORK_PROBE_PROBER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct daemon;

@@ -8,8 +8,6 @@
 #ifndef WHERRY_NODE_SECURITY_AUTH_EGRESS_RIGHTS_H
 #define WHERRY_NODE_SECURITY_AUTH_EGRESS_RIGHTS_H
 
-#include <stdbool.h>
-
 struct caller;
 struct deploy_reply;
 struct deploy_request;

@@ -10,8 +10,6 @@
 #ifndef WHERRY_NODE_SECURITY_TRUST_OFFSITE_KEYS_H
 #define WHERRY_NODE_SECURITY_TRUST_OFFSITE_KEYS_H
 
-#include <stdbool.h>
-
 struct daemon;
 struct err;
 

@@ -10,8 +10,6 @@
 #ifndef WHERRY_NODE_STORAGE_DISK_DATA_DIR_H
 #define WHERRY_NODE_STORAGE_DISK_DATA_DIR_H
 
-#include <stdbool.h>
-
 struct err;
 
 /* Return true if a daemon of any release may create the entry @name. */

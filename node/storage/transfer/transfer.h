@@ -13,7 +13,6 @@
 #ifndef WHERRY_NODE_STORAGE_TRANSFER_TRANSFER_H
 #define WHERRY_NODE_STORAGE_TRANSFER_TRANSFER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct err;

@@ -10,7 +10,6 @@
 #ifndef WHERRY_NODE_TASK_AGENT_AGENT_OWNER_H
 #define WHERRY_NODE_TASK_AGENT_AGENT_OWNER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct agent;

@@ -13,7 +13,6 @@
 #ifndef WHERRY_NODE_TASK_AGENT_HOOKS_H
 #define WHERRY_NODE_TASK_AGENT_HOOKS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct agent;

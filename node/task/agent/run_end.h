@@ -7,7 +7,6 @@
 #ifndef WHERRY_NODE_TASK_AGENT_RUN_END_H
 #define WHERRY_NODE_TASK_AGENT_RUN_END_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct agent;

@@ -8,8 +8,6 @@
 #ifndef WHERRY_NODE_TASK_AGENT_SHARED_NETWORK_H
 #define WHERRY_NODE_TASK_AGENT_SHARED_NETWORK_H
 
-#include <stdbool.h>
-
 struct agent_view;
 
 /* Return true if another container still needs the network of @owner. Once @owner is ending, that

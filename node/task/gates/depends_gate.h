@@ -10,8 +10,6 @@
 #ifndef WHERRY_NODE_TASK_GATES_DEPENDS_GATE_H
 #define WHERRY_NODE_TASK_GATES_DEPENDS_GATE_H
 
-#include <stdbool.h>
-
 struct agent_view;
 
 /* Return true if a task that @a depends on was stopped to sleep, and does not serve again yet. */

@@ -17,7 +17,6 @@
 
 #include "node/common/job_pools.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,8 +6,6 @@
 #ifndef WHERRY_NODE_TASK_GATES_INIT_GATE_H
 #define WHERRY_NODE_TASK_GATES_INIT_GATE_H
 
-#include <stdbool.h>
-
 struct agent_view;
 
 /* Return true if the task of the agent @a may skip the init containers that run once for all

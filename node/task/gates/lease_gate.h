@@ -10,7 +10,6 @@
 #ifndef WHERRY_NODE_TASK_GATES_LEASE_GATE_H
 #define WHERRY_NODE_TASK_GATES_LEASE_GATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct agent_view;

@@ -12,8 +12,6 @@
 #ifndef WHERRY_NODE_TASK_GATES_LIVE_MOVE_GATE_H
 #define WHERRY_NODE_TASK_GATES_LIVE_MOVE_GATE_H
 
-#include <stdbool.h>
-
 struct agent_view;
 
 /* Return true if @a is a successor whose old task is frozen, so that it may copy the last changes

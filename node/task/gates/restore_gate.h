@@ -13,7 +13,6 @@
 #ifndef WHERRY_NODE_TASK_GATES_RESTORE_GATE_H
 #define WHERRY_NODE_TASK_GATES_RESTORE_GATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct daemon;

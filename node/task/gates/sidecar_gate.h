@@ -15,8 +15,6 @@
 #ifndef WHERRY_NODE_TASK_GATES_SIDECAR_GATE_H
 #define WHERRY_NODE_TASK_GATES_SIDECAR_GATE_H
 
-#include <stdbool.h>
-
 struct agent_view;
 
 /* Return the position of @a among the early sidecars of its host, counted from 1. Returns 0 if @a

@@ -12,8 +12,6 @@
 #ifndef WHERRY_NODE_TASK_GATES_VOLUME_GATE_H
 #define WHERRY_NODE_TASK_GATES_VOLUME_GATE_H
 
-#include <stdbool.h>
-
 struct daemon;
 struct volume;
 

@@ -9,8 +9,6 @@
 #ifndef WHERRY_NODE_TASK_GATES_WRITE_GATE_H
 #define WHERRY_NODE_TASK_GATES_WRITE_GATE_H
 
-#include <stdbool.h>
-
 struct agent_view;
 
 /* Return true if the rule makes @a wait for another task of its slot. The slot's volumes may be

@@ -7,8 +7,6 @@
 #ifndef WHERRY_NODE_TASK_HEALTH_IMAGE_HEALTHCHECK_H
 #define WHERRY_NODE_TASK_HEALTH_IMAGE_HEALTHCHECK_H
 
-#include <stdbool.h>
-
 struct health_spec;
 struct runtime;
 

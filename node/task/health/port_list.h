@@ -6,7 +6,6 @@
 #ifndef WHERRY_NODE_TASK_HEALTH_PORT_LIST_H
 #define WHERRY_NODE_TASK_HEALTH_PORT_LIST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct buf;

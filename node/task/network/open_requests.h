@@ -21,7 +21,6 @@
 #ifndef WHERRY_NODE_TASK_NETWORK_OPEN_REQUESTS_H
 #define WHERRY_NODE_TASK_NETWORK_OPEN_REQUESTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef WHERRY_NODE_TASK_NETWORK_OWN_SITE_H
 #define WHERRY_NODE_TASK_NETWORK_OWN_SITE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,7 +13,6 @@
 #ifndef WHERRY_NODE_TASK_QUOTA_QUOTA_KEEPER_H
 #define WHERRY_NODE_TASK_QUOTA_QUOTA_KEEPER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

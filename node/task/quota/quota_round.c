@@ -212,6 +212,7 @@ static void write_cap(struct quota_task *task, struct runtime *rt)
     const int rv = quota_group_cap_container(rt, task->id, &task->cap, &err);
     task->may_be_capped = task->stray || (rv < 0 && rv != ERR_NOTFOUND);
     for (size_t i = 0; i < task->pools_n && rv < 0 && task->stray; i++)
+        /* NOLINTNEXTLINE(clang-analyzer-core.FixedAddressDereference): pools_n fits the array */
         if (task->pools[i]->err.code == 0)
             task->pools[i]->err = err;
 }

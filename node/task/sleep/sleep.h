@@ -26,8 +26,6 @@
 
 #include "node/task/sleep/sleep_status.h"
 
-#include <stdbool.h>
-
 struct agent_view;
 struct sleeper;
 struct daemon;

@@ -10,7 +10,6 @@
 #ifndef WHERRY_NODE_TASK_SLEEP_WAKE_ORDER_H
 #define WHERRY_NODE_TASK_SLEEP_WAKE_ORDER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

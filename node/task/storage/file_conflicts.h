@@ -14,8 +14,6 @@
 #ifndef WHERRY_NODE_TASK_STORAGE_FILE_CONFLICTS_H
 #define WHERRY_NODE_TASK_STORAGE_FILE_CONFLICTS_H
 
-#include <stdbool.h>
-
 struct daemon;
 struct err;
 

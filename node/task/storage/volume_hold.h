@@ -13,7 +13,6 @@
 #ifndef WHERRY_NODE_TASK_STORAGE_VOLUME_HOLD_H
 #define WHERRY_NODE_TASK_STORAGE_VOLUME_HOLD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct agent_view;

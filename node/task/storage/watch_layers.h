@@ -15,8 +15,6 @@
 #ifndef WHERRY_NODE_TASK_STORAGE_WATCH_LAYERS_H
 #define WHERRY_NODE_TASK_STORAGE_WATCH_LAYERS_H
 
-#include <stdbool.h>
-
 struct agent_view;
 struct daemon;
 

@@ -6,7 +6,6 @@
 #ifndef WHERRY_RUNTIME_CONTAINER_LIFECYCLE_HOST_SHUTDOWN_H
 #define WHERRY_RUNTIME_CONTAINER_LIFECYCLE_HOST_SHUTDOWN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct err;

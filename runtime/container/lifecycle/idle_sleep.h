@@ -18,7 +18,6 @@
 #ifndef WHERRY_RUNTIME_CONTAINER_LIFECYCLE_IDLE_SLEEP_H
 #define WHERRY_RUNTIME_CONTAINER_LIFECYCLE_IDLE_SLEEP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -15,7 +15,6 @@
 #ifndef WHERRY_RUNTIME_CONTAINER_LIFECYCLE_LIVE_CHECKPOINT_H
 #define WHERRY_RUNTIME_CONTAINER_LIFECYCLE_LIVE_CHECKPOINT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct err;

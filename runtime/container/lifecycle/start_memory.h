@@ -6,8 +6,6 @@
 #ifndef WHERRY_RUNTIME_CONTAINER_LIFECYCLE_START_MEMORY_H
 #define WHERRY_RUNTIME_CONTAINER_LIFECYCLE_START_MEMORY_H
 
-#include <stdbool.h>
-
 struct container_spec;
 struct runtime;
 

@@ -7,7 +7,6 @@
 #ifndef WHERRY_RUNTIME_CONTAINER_LIFECYCLE_STATE_H
 #define WHERRY_RUNTIME_CONTAINER_LIFECYCLE_STATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -11,8 +11,6 @@
 #ifndef WHERRY_RUNTIME_CONTAINER_MOUNTS_CONTAINER_ROOT_H
 #define WHERRY_RUNTIME_CONTAINER_MOUNTS_CONTAINER_ROOT_H
 
-#include <stdbool.h>
-
 struct err;
 struct runtime;
 

@@ -17,7 +17,6 @@
 #ifndef WHERRY_RUNTIME_CONTAINER_MOUNTS_MOUNT_PROBE_H
 #define WHERRY_RUNTIME_CONTAINER_MOUNTS_MOUNT_PROBE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

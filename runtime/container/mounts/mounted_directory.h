@@ -8,7 +8,6 @@
 #ifndef WHERRY_RUNTIME_CONTAINER_MOUNTS_MOUNTED_DIRECTORY_H
 #define WHERRY_RUNTIME_CONTAINER_MOUNTS_MOUNTED_DIRECTORY_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct runtime;

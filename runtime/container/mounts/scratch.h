@@ -9,7 +9,6 @@
 #ifndef WHERRY_RUNTIME_CONTAINER_MOUNTS_SCRATCH_H
 #define WHERRY_RUNTIME_CONTAINER_MOUNTS_SCRATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct err;

@@ -8,7 +8,6 @@
 #define WHERRY_RUNTIME_CRI_CNI_CNI_CONFIG_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct err;
 

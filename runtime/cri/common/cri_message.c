@@ -16,7 +16,7 @@ struct __attribute__((may_alias)) map_entry {
     char *key;
     char *value;
 };
-_Static_assert(sizeof(struct map_entry) == sizeof(CRI(PodSandbox__LabelsEntry)), "map entries");
+static_assert(sizeof(struct map_entry) == sizeof(CRI(PodSandbox__LabelsEntry)), "map entries");
 
 void *cri_message_new(struct arena *arena, const ProtobufCMessageDescriptor *descriptor)
 {

@@ -18,7 +18,6 @@
 
 #include <api.descriptors.h>
 #include <api.pb-c.h>
-#include <stdbool.h>
 
 struct buf;
 struct err;
@@ -37,7 +36,7 @@ struct err;
 /* @pointer, or a message with default values if it is NULL. */
 #define CRI_OR_EMPTY(arena, pointer)                                                               \
     ((pointer) ? (pointer)                                                                         \
-               : (__typeof__(&*(pointer)))cri_message_new(arena, CRI_DESCRIPTOR_OF(pointer)))
+               : (typeof(&*(pointer)))cri_message_new(arena, CRI_DESCRIPTOR_OF(pointer)))
 
 /* A deep copy of the message at @pointer; NULL gives NULL. */
 #define CRI_CLONE(arena, pointer) cri_message_clone(arena, (const ProtobufCMessage *)(pointer))
@@ -45,9 +44,9 @@ struct err;
 /* Append @value to the list @field of @message, and return it. The list is empty or an arena's. */
 #define CRI_APPEND(arena, message, field, value)                                                   \
     __extension__({                                                                                \
-        __typeof__(*(message)->field) appended_ = (value);                                         \
+        typeof(*(message)->field) appended_ = (value);                                             \
         (message)->field = arena_grow(arena, (message)->field,                                     \
-                                      ((message)->n_##field + 1) * sizeof(__typeof__(appended_))); \
+                                      ((message)->n_##field + 1) * sizeof(typeof(appended_)));     \
         (message)->field[(message)->n_##field++] = appended_;                                      \
     })
 
@@ -58,7 +57,7 @@ struct err;
 /* Append copies of the strings @name and @text to the map @field of @message. */
 #define CRI_MAP_PUT(arena, message, field, name, text)                                             \
     __extension__({                                                                                \
-        __typeof__(*(message)->field) entry_ = CRI_ADD(arena, message, field);                     \
+        typeof(*(message)->field) entry_ = CRI_ADD(arena, message, field);                         \
         entry_->key = arena_string(arena, name);                                                   \
         entry_->value = arena_string(arena, text);                                                 \
     })

@@ -9,8 +9,6 @@
 #ifndef WHERRY_RUNTIME_CRI_CONTAINER_CRI_RECORD_H
 #define WHERRY_RUNTIME_CRI_CONTAINER_CRI_RECORD_H
 
-#include <stdbool.h>
-
 struct arena;
 struct container_entry;
 struct container_spec;

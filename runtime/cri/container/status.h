@@ -11,7 +11,6 @@
 #ifndef WHERRY_RUNTIME_CRI_CONTAINER_STATUS_H
 #define WHERRY_RUNTIME_CRI_CONTAINER_STATUS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct container_entry;

@@ -15,7 +15,6 @@
 
 #include "runtime/cri/grpc/call.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct grpc_connection;

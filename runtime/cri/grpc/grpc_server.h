@@ -9,8 +9,6 @@
 #ifndef WHERRY_RUNTIME_CRI_GRPC_GRPC_SERVER_H
 #define WHERRY_RUNTIME_CRI_GRPC_GRPC_SERVER_H
 
-#include <stdbool.h>
-
 struct grpc_service;
 
 /* Serve on the non-blocking @listen_fd until @stop_fd is readable. Then fail all calls, and wait

@@ -6,7 +6,6 @@
 #ifndef WHERRY_RUNTIME_CRI_GRPC_GRPC_STATUS_H
 #define WHERRY_RUNTIME_CRI_GRPC_GRPC_STATUS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,8 +12,6 @@
 
 #include "runtime/cri/grpc/call.h"
 
-#include <stdbool.h>
-
 struct grpc_workers;
 
 /* Return a new pool of threads for @service, which must outlive it. */

@@ -8,8 +8,6 @@
 #ifndef WHERRY_RUNTIME_CRI_POD_CGROUP_DRIVER_H
 #define WHERRY_RUNTIME_CRI_POD_CGROUP_DRIVER_H
 
-#include <stdbool.h>
-
 struct arena;
 struct cri;
 struct cri_container;

@@ -23,7 +23,6 @@
 
 #include "runtime/cri/common/cri_message.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

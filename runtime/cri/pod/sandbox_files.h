@@ -12,8 +12,6 @@
 
 #include "runtime/cri/common/cri_message.h"
 
-#include <stdbool.h>
-
 struct err;
 struct sandbox_entry;
 

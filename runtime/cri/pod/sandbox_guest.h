@@ -14,8 +14,6 @@
 #ifndef WHERRY_RUNTIME_CRI_POD_SANDBOX_GUEST_H
 #define WHERRY_RUNTIME_CRI_POD_SANDBOX_GUEST_H
 
-#include <stdbool.h>
-
 struct err;
 struct sandbox_entry;
 

@@ -7,7 +7,6 @@
 #define WHERRY_RUNTIME_CRI_POD_SANDBOX_NETWORK_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct cri_sandbox;

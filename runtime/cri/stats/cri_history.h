@@ -9,7 +9,6 @@
 #ifndef WHERRY_RUNTIME_CRI_STATS_CRI_HISTORY_H
 #define WHERRY_RUNTIME_CRI_STATS_CRI_HISTORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct cri_history;

@@ -9,8 +9,6 @@
 #ifndef WHERRY_RUNTIME_CRI_STREAM_STREAM_SERVER_H
 #define WHERRY_RUNTIME_CRI_STREAM_STREAM_SERVER_H
 
-#include <stdbool.h>
-
 struct client;
 struct err;
 struct stream_server;

@@ -6,7 +6,6 @@
 #ifndef WHERRY_RUNTIME_CRI_STREAM_TERMINAL_SIZE_H
 #define WHERRY_RUNTIME_CRI_STREAM_TERMINAL_SIZE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

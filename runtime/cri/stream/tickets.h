@@ -10,7 +10,6 @@
 #ifndef WHERRY_RUNTIME_CRI_STREAM_TICKETS_H
 #define WHERRY_RUNTIME_CRI_STREAM_TICKETS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #ifndef WHERRY_RUNTIME_CRI_STREAM_UPGRADE_H
 #define WHERRY_RUNTIME_CRI_STREAM_UPGRADE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct buf;

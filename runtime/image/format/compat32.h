@@ -9,8 +9,6 @@
 #ifndef WHERRY_RUNTIME_IMAGE_FORMAT_COMPAT32_H
 #define WHERRY_RUNTIME_IMAGE_FORMAT_COMPAT32_H
 
-#include <stdbool.h>
-
 /* True if 386 binaries run on amd64, or arm binaries on arm64. The first call runs the test binary,
  * so a process that confines itself must call this beforehand. Any thread. */
 bool compat32_is_supported(void);

@@ -15,8 +15,6 @@
 #ifndef WHERRY_RUNTIME_IMAGE_FORMAT_IMAGE_TAG_H
 #define WHERRY_RUNTIME_IMAGE_FORMAT_IMAGE_TAG_H
 
-#include <stdbool.h>
-
 enum image_step {
     IMAGE_STEP_MAJOR,
     IMAGE_STEP_MINOR,

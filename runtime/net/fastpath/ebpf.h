@@ -16,7 +16,6 @@
 #define WHERRY_RUNTIME_NET_FASTPATH_EBPF_H
 
 #include <linux/bpf.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

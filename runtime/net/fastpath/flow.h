@@ -13,7 +13,6 @@
 
 #include "runtime/net/netname.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

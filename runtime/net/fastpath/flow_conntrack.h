@@ -11,7 +11,6 @@
 
 #include "runtime/net/fastpath/flow.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct netlink;

@@ -20,8 +20,6 @@
 #ifndef WHERRY_RUNTIME_NET_FASTPATH_FLOW_MESH_H
 #define WHERRY_RUNTIME_NET_FASTPATH_FLOW_MESH_H
 
-#include <stdbool.h>
-
 struct ebpf_code;
 struct flow_programs;
 

@@ -90,7 +90,7 @@ void flow_programs_free(struct flow_programs *p)
 
 bool flow_programs_take_report(struct flow_programs *p, struct flow_report *ret)
 {
-    _Static_assert(sizeof(*ret) % 8 == 0, "records have no padding");
+    static_assert(sizeof(*ret) % 8 == 0, "records have no padding");
     unsigned long *consumed = p->consumer;
     if (*consumed == __atomic_load_n((const unsigned long *)p->producer, __ATOMIC_ACQUIRE))
         return false;

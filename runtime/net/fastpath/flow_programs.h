@@ -23,7 +23,6 @@
 
 #include "runtime/net/fastpath/ebpf.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct err;

@@ -14,7 +14,6 @@
 #ifndef WHERRY_RUNTIME_NET_FASTPATH_TC_HOOKS_H
 #define WHERRY_RUNTIME_NET_FASTPATH_TC_HOOKS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct ebpf_program;

@@ -20,7 +20,6 @@
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_IPTABLES_H
 #define WHERRY_RUNTIME_NET_FIREWALL_IPTABLES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct err;

@@ -20,10 +20,10 @@ enum {
 };
 
 /* Both families have the same structures, but for the head of a rule. */
-_Static_assert(sizeof(struct ipt_getinfo) == sizeof(struct ip6t_getinfo), "");
-_Static_assert(offsetof(struct ipt_get_entries, entrytable) ==
-                   offsetof(struct ip6t_get_entries, entrytable),
-               "");
+static_assert(sizeof(struct ipt_getinfo) == sizeof(struct ip6t_getinfo), "");
+static_assert(offsetof(struct ipt_get_entries, entrytable) ==
+                  offsetof(struct ip6t_get_entries, entrytable),
+              "");
 
 /* The table "filter" is in use. */
 static bool has_filter(bool six)
@@ -80,9 +80,9 @@ static void digest_rules(const char *rules, size_t size, bool six, unsigned char
 }
 
 /* One call serves both tables: the level says which. */
-_Static_assert((int)IPT_SO_GET_INFO == IP6T_SO_GET_INFO &&
-                   (int)IPT_SO_GET_ENTRIES == IP6T_SO_GET_ENTRIES,
-               "IPv4 and IPv6 socket options must match");
+static_assert((int)IPT_SO_GET_INFO == IP6T_SO_GET_INFO &&
+                  (int)IPT_SO_GET_ENTRIES == IP6T_SO_GET_ENTRIES,
+              "IPv4 and IPv6 socket options must match");
 
 /* Read the table as it is; all zero when there is none. *@input: INPUT drops. */
 static struct legacy_table read_table(bool six, bool *input)

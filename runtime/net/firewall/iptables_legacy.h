@@ -15,7 +15,6 @@
 #include "base/digest.h"
 #include "runtime/net/firewall/iptables.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct err;

@@ -16,7 +16,7 @@ enum {
 
 static int subscribe(int fd, uint16_t group, struct err *err)
 {
-    _Alignas(struct nlmsghdr) char buffer[256] = {0};
+    alignas(struct nlmsghdr) char buffer[256] = {0};
     const struct nfulnl_msg_config_cmd command = {.command = NFULNL_CFG_CMD_BIND};
     const struct nfulnl_msg_config_mode mode = {.copy_range = htonl(UINT16_MAX),
                                                 .copy_mode = NFULNL_COPY_PACKET};

@@ -15,7 +15,7 @@ enum {
 
 /* Where a message is built: all zero between two. Only as much of it is ever touched as the largest
  * message needs, which room at the end of each batch could not promise. */
-static _Alignas(struct nlmsghdr) char room[MESSAGE_MAX];
+static alignas(struct nlmsghdr) char room[MESSAGE_MAX];
 static pthread_mutex_t room_lock = PTHREAD_MUTEX_INITIALIZER;
 
 struct nlmsghdr *nft_message(uint16_t type, uint16_t flags, uint32_t seq)

@@ -21,7 +21,6 @@
 
 #include "runtime/net/firewall/iptables.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

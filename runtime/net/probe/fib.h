@@ -7,7 +7,6 @@
 
 #include "base/net/netip.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct netlink;

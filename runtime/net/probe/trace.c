@@ -115,7 +115,7 @@ static void note_report(struct trace *t, const struct nlmsghdr *msg)
 
 static void read_trace(int fd, struct trace *t)
 {
-    _Alignas(struct nlmsghdr) char buffer[8192];
+    alignas(struct nlmsghdr) char buffer[8192];
     for (ssize_t n; (n = recv(fd, buffer, sizeof(buffer), MSG_DONTWAIT)) > 0;) {
         int rest = (int)n;
         for (const struct nlmsghdr *msg = (const void *)buffer; mnl_nlmsg_ok(msg, rest);

@@ -70,7 +70,7 @@ static int sync_addresses(struct netlink *nl, const struct netdev *dev,
 
 /* Without these routes, packets for a peer would follow the default route in plain text as soon as
  * the device is gone, as when wireguard-go dies. */
-static struct net_route unreachable(struct in_addr first)
+static struct net_route unreachable_route(struct in_addr first)
 {
     return (struct net_route){
         .table = NETNAME_TABLE_MAIN,
@@ -96,8 +96,8 @@ int wg_link_sync(struct netlink *nl, const struct netdevs *devs,
     const struct netdev *dev = netdevs_by_name(devs, NETNAME_MESH);
     cleanup_free struct net_route *routes = NULL;
     size_t routes_n = 0;
-    LIST_ADD(routes) = unreachable(netname_mesh_address(0));
-    LIST_ADD(routes) = unreachable(netname_relay_address(0));
+    LIST_ADD(routes) = unreachable_route(netname_mesh_address(0));
+    LIST_ADD(routes) = unreachable_route(netname_relay_address(0));
     for (size_t i = 0; dev && i < config->peers_n; i++)
         for (size_t k = 0; k < config->peers[i].routes_n; k++)
             LIST_ADD(routes) = to_peer(&config->peers[i].routes[k]);

@@ -13,7 +13,6 @@
 #ifndef WHERRY_RUNTIME_NET_WIREGUARD_WG_USERSPACE_H
 #define WHERRY_RUNTIME_NET_WIREGUARD_WG_USERSPACE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct err;

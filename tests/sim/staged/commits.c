@@ -351,7 +351,7 @@ static const struct commit harmless[] = {
      SERVICES(APP("")) "networks: {default: {name: chat}}\n"},
 };
 
-_Static_assert(ARRAY_SIZE(dangerous) == 30 && ARRAY_SIZE(harmless) == 30, "30 of each");
+static_assert(ARRAY_SIZE(dangerous) == 30 && ARRAY_SIZE(harmless) == 30, "30 of each");
 
 /* Each commit has a stack of its own. The run fails with all that were misjudged. */
 static void push_each(const struct commit *commits, size_t n)

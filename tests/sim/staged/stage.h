@@ -46,7 +46,7 @@ void stage_add(const char *name, void (*run)(void));
 
 /* Play @run in this process, and exit with 0 if it passes. Its commands, their output and the
  * logs of the nodes are appended to the file @fd. */
-_Noreturn void stage_play(void (*run)(void), uint64_t seed, int fd);
+[[noreturn]] void stage_play(void (*run)(void), uint64_t seed, int fd);
 
 /* --- checks ----------------------------------------------------------------------------------- */
 
@@ -59,7 +59,7 @@ _Noreturn void stage_play(void (*run)(void), uint64_t seed, int fd);
     stage_wait(end_ms, __FILE__, __LINE__, #condition)
 
 /* Fail the run with this message. */
-_Noreturn void stage_fail(const char *fmt, ...) PRINTF_LIKE(1);
+[[noreturn]] void stage_fail(const char *fmt, ...) PRINTF_LIKE(1);
 
 /* Let a moment pass for within(), or fail the run if it is @end_ms already. */
 void stage_wait(int64_t end_ms, const char *file, int line, const char *condition);

@@ -16,7 +16,7 @@ enum {
 
 static const char *as_tenant;
 
-#define tenant(status, fmt, ...) exits(status, N1, "%s " fmt, as_tenant, ##__VA_ARGS__)
+#define tenant(status, fmt, ...) exits(status, N1, "%s " fmt, as_tenant __VA_OPT__(, ) __VA_ARGS__)
 
 static void begin(int nodes)
 {

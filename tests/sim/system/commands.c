@@ -288,4 +288,4 @@ const struct action commands[] = {
     {0},
 };
 
-_Static_assert(ARRAY_SIZE(commands) <= COMMANDS_MAX, "each is counted");
+static_assert(ARRAY_SIZE(commands) <= COMMANDS_MAX, "each is counted");

@@ -74,7 +74,7 @@ void children_step(void);
 
 /* Play @story in this process, which is of no further use, and fill *outcome. With @script, print
  * the steps there as Compose files and commands. @verbose adds the logs and all output. */
-_Noreturn void play(const struct story *story, FILE *script, bool verbose);
+[[noreturn]] void play(const struct story *story, FILE *script, bool verbose);
 
 /* Carry a copy of @drawn out, if that finds an object. */
 void play_step(const struct step *drawn);

@@ -30,7 +30,6 @@
 #define WHERRY_TESTS_SIM_SYSTEM_DISK_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

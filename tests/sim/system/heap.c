@@ -7,6 +7,7 @@
 #include "base/base.h"
 
 #include <malloc.h>
+#include <stdckdint.h>
 #include <stdint.h>
 #include <sys/mman.h>
 #include <sys/param.h>
@@ -86,7 +87,7 @@ void *malloc(size_t bytes)
 
 void *calloc(size_t n, size_t size)
 {
-    check(!__builtin_mul_overflow(n, size, &size));
+    check(!ckd_mul(&size, n, size));
     return take(size, true);
 }
 

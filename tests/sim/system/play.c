@@ -65,7 +65,7 @@ struct user_command *play_command(int machine, const char *fmt, ...)
     return c;
 }
 
-static _Noreturn void end_run(void)
+[[noreturn]] static void end_run(void)
 {
     outcome->counts.lossy_cuts = world->lossy_cuts;
     outcome->trace = world->trace;

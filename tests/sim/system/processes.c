@@ -75,8 +75,8 @@ static void open_given_files(void)
     }
 }
 
-static _Noreturn void be_process(struct sim_process *p, const char *directory, const char *output,
-                                 const char *arguments)
+[[noreturn]] static void be_process(struct sim_process *p, const char *directory,
+                                    const char *output, const char *arguments)
 {
     cleanup_free char *root = machine_path(p->machine, "");
     char *words[ARGUMENTS_MAX + 2] = {"wherry"};

@@ -3,8 +3,6 @@
 #ifndef WHERRY_TESTS_SIM_SYSTEM_SHUTDOWN_H
 #define WHERRY_TESTS_SIM_SYSTEM_SHUTDOWN_H
 
-#include <stdbool.h>
-
 /* Tell the daemon of @machine to stop, because the machine shuts down. */
 void machine_begin_shutdown(int machine);
 

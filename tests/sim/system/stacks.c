@@ -103,7 +103,7 @@ static const struct feature_row {
 };
 
 const int features_n = ARRAY_SIZE(features);
-_Static_assert(ARRAY_SIZE(features) <= 64, "a service has one bit for each");
+static_assert(ARRAY_SIZE(features) <= 64, "a service has one bit for each");
 
 /* The keys of a service, and what it needs at the top of the file. */
 static const char *const guesses[][2] = {

@@ -5,7 +5,6 @@
 
 #include "base/base.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -34,7 +34,6 @@
 #include "tests/sim/drbd_model.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
@@ -350,7 +349,7 @@ void fiber_report_inbox(int fd);
 void fiber_reach_crash_point(void);
 
 /* End this process with @status. */
-_Noreturn void process_exit(int status);
+[[noreturn]] void process_exit(int status);
 
 /* --- others in the product's processes -------------------------------------------------------- */
 

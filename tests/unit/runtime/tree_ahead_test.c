@@ -26,7 +26,8 @@ static void the_second_pass_copies_exactly_what_has_changed(void **state)
     struct stat before, after;
     struct err err;
     (void)state;
-    assert_int_equal(chdir(mkdtemp(top)), 0);
+    assert_non_null(mkdtemp(top));
+    assert_int_equal(chdir(top), 0);
     shell("mkdir to from && cd from && mkdir a b gone was_dir && echo a >a/x && echo b >b/x && "
           "for f in same edited gone/x removed was_file linked mode; do echo old >$f; done && "
           "touch -d 2020-01-01 a/x b/x edited && sleep 1.1");
@@ -53,7 +54,8 @@ static void a_capture_ends_when_it_is_canceled_or_would_fill_the_disk(void **sta
     struct volume_capture capture = {.volume = "v", .from = "from", .to = "a", .cancel = &cancel};
     struct err err;
     (void)state;
-    assert_int_equal(chdir(mkdtemp(top)), 0);
+    assert_non_null(mkdtemp(top));
+    assert_int_equal(chdir(top), 0);
     shell("mkdir from && echo data >from/file");
     assert_int_equal(volume_capture_copy(&capture, &err), ERR_CANCELED);
     cancel = false;

@@ -11,7 +11,6 @@
 #define WHERRY_NODE_FRONTEND_DOCKER_CONTAINER_COMPOSE_CLIENT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct docker_container;
 struct docker_request;

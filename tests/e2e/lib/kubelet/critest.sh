@@ -53,7 +53,7 @@ critest_images() (
     ldd busybox/bin/{busybox,pgrep,ipcs} | grep -o '[[:space:]]/[^ ]*' | sort -u | xargs cp -L --parents -t busybox
     ln -s /run nginx/var/run
     sed 's/listen 80;/listen 12003;/' nginx/etc/nginx/nginx.conf >nginx/etc/nginx/host.conf
-    musl-gcc -static -include stdio.h -include unistd.h -xc -o setuid/print-uid - <<<'int main(void) { printf("Effective uid: %u\n", geteuid()); }'
+    REALGCC=gcc musl-gcc -static -include stdio.h -include unistd.h -xc -o setuid/print-uid - <<<'int main(void) { printf("Effective uid: %u\n", geteuid()); }'
     chmod 4755 setuid/print-uid
     echo 'default-user:x:1000:1000::/:/bin/sh' | cat busybox/etc/passwd - >groups/etc/passwd
     printf 'default-user:x:1000:\ngroup-defined-in-image:x:50000:default-user\n' | cat busybox/etc/group - >groups/etc/group

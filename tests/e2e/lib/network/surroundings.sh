@@ -13,7 +13,7 @@ caller=$top/build/caller
 
 build_caller() {
     local source=$top/tests/e2e/lib/network/caller.c
-    [ "$caller" -nt "$source" ] || { musl-gcc -static -o "$caller.$$" "$source" && mv "$caller.$$" "$caller"; }
+    [ "$caller" -nt "$source" ] || { REALGCC=gcc musl-gcc -static -o "$caller.$$" "$source" && mv "$caller.$$" "$caller"; }
 }
 
 ip_on() { in_host "$1" ip -batch - <<<"$2"; } # ip_on HOST LINES
