@@ -57,7 +57,7 @@ root_copy_sources() {
 root_tools() {
     echo "CC=${CC:-} CFLAGS=${CFLAGS:-} LDFLAGS=${LDFLAGS:-}"
     inside gcc --version | sed 1q
-    inside dpkg-query -W '*-dev' '*-dev-*-cross' 'gcc-*' 'clang-*' '*llhttp*' binutils gzip tar xz-utils | awk '$2 {print $1, $2}'
+    inside dpkg-query -W | awk '$2 && $1 ~ /-dev(-.*-cross)?(:|$)|^(gcc|clang)-|llhttp|^(binutils|gzip|tar|xz-utils)$/ {print $1, $2}'
 }
 
 # root_prepare NUMBER ARCHITECTURE...: create or update the root, ready to build for these.
