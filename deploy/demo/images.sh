@@ -77,7 +77,7 @@ closure() {
         (cd "$work/debs" && cp -a --parents "./$file" "$root/")
         # busybox's own layer has real folders bin and lib: no merged /usr in there.
         LD_LIBRARY_PATH=$work/debs/usr/lib/$multiarch:$work/debs/lib/$multiarch \
-            ldd "$work/debs/$file" 2>/dev/null | awk '$2 == "=>" && $3 ~ /^\// {print $3}
+            "$(dirname "$0")/ldd.sh" "$work/debs/$file" 2>/dev/null | awk '$2 == "=>" && $3 ~ /^\// {print $3}
                 $1 ~ /^\// {print $1}' >>"$work/libs" || true
     done
     sort -u "$work/libs" | while read -r lib; do

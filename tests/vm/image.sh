@@ -14,6 +14,7 @@ set -euo pipefail
 
 [ $# = 1 ] || [ $# = 3 ] || { sed -n '3,13s/^# \{0,1\}//p' "$0"; exit 2; }
 here=$(cd "$(dirname "$0")" && pwd)
+ldd=$here/../../deploy/demo/ldd.sh
 mkdir -p "$1"
 out=$(realpath "$1") build=${2:+$(realpath "$2")} image=${3:+$(realpath "$3")}
 work=$(mktemp -d "$out/.work.XXXXXX")
@@ -85,7 +86,7 @@ tools() {
         mkdir -p "$root$(dirname "$path")"
         rm -f "$root$path"
         cp -L "$path" "$root$path"
-        ldd "$path" 2>/dev/null | awk '$2 == "=>" && $3 ~ /^\// {print $3} $1 ~ /^\// {print $1}' \
+        "$ldd" "$path" 2>/dev/null | awk '$2 == "=>" && $3 ~ /^\// {print $3} $1 ~ /^\// {print $1}' \
             >>"$work/libs" || true
     done
 }
@@ -140,7 +141,7 @@ add_sleep() {
 add_cri() {
     add_python grpc google
     tools protoc-c runc env /usr/lib/cni/{bridge,host-local,loopback}
-    find "$root"/usr/lib/python3* -type f -name '*.so' -exec ldd {} + | awk '$2 == "=>" && $3 ~ /^\// {print $3}' >>"$work/libs"
+    find "$root"/usr/lib/python3* -type f -name '*.so' -exec "$ldd" {} + | awk '$2 == "=>" && $3 ~ /^\// {print $3}' >>"$work/libs"
     install -D -m 644 "$here/../../build/cri/api.proto" "$root/wherry/build/cri/api.proto"
     tests+=("$build/bin/wherry-cri" "$build/tests/unit/runtime/pod_test")
 }
@@ -192,7 +193,7 @@ add_installation() {
     done
     # Its libraries are either installed here, or unpacked beside it.
     (cd "$SSHD" && find . -name '*.so.*' -path '*-linux-gnu/*' -exec cp -P --parents -t "$root" {} +)
-    LD_LIBRARY_PATH=$(echo "$root"/usr/lib/*-linux-gnu) ldd "$root"/usr/sbin/sshd "$root"/usr/lib/openssh/sshd-* 2>/dev/null |
+    LD_LIBRARY_PATH=$(echo "$root"/usr/lib/*-linux-gnu) "$ldd" "$root"/usr/sbin/sshd "$root"/usr/lib/openssh/sshd-* 2>/dev/null |
         awk -v root="$root" '$2 == "=>" && $3 ~ /^\// && index($3, root) != 1 {print $3}' >>"$work/libs" || true
 }
 
@@ -219,7 +220,7 @@ make_root() {
     for program in "$build"/bin/wherry "$build"/bin/wherry-shim "$build"/bin/wherry-image "${tests[@]}"; do
         mkdir -p "$root/wherry/build/$(dirname "${program#"$build"/}")"
         cp "$program" "$root/wherry/build/${program#"$build"/}"
-        ldd "$program" 2>/dev/null | awk '$2 == "=>" && $3 ~ /^\// {print $3} $1 ~ /^\// {print $1}' \
+        "$ldd" "$program" 2>/dev/null | awk '$2 == "=>" && $3 ~ /^\// {print $3} $1 ~ /^\// {print $1}' \
             >>"$work/libs" || true
     done
     sort -u "$work/libs" | while read -r lib; do

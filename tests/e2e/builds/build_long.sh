@@ -80,7 +80,7 @@ RUN --mount=type=ssh ["/usr/bin/ssh-add", "-T", "/key.pub"]
 RUN --mount=type=ssh,id=own ["/usr/bin/ssh-add", "-T", "/key.pub"]
 END
 mkdir root
-ldd /usr/bin/ssh-add | grep -o '/[^ ]*' | xargs cp --parents -L -t root /usr/bin/ssh-add
+"$top/deploy/demo/ldd.sh" /usr/bin/ssh-add | grep -o '/[^ ]*' | xargs cp --parents -L -t root /usr/bin/ssh-add
 ssh-keygen -q -t ed25519 -N '' -f key && cp key.pub root/
 export SSH_AUTH_SOCK=$LAB_RUN/agent
 ssh-agent -D -a "$SSH_AUTH_SOCK" >/dev/null &

@@ -229,7 +229,7 @@ COPY root /
 RUN echo "udp: \$(dig +short a.example.test)" "tcp: \$(dig +tcp +short a.example.test)"; echo "groups:" \$(cat /proc/sys/net/ipv4/ping_group_range)
 END
 mkdir root
-ldd /usr/bin/dig | grep -o '/[^ ]*' | xargs cp --parents -L -t root /usr/bin/dig
+"$top/deploy/demo/ldd.sh" /usr/bin/dig | grep -o '/[^ ]*' | xargs cp --parents -L -t root /usr/bin/dig
 test_case "a build asks the next name server, also by IPv6 and TCP" shows 'udp: 192.0.2.7 tcp: 192.0.2.7$' w 1 build
 test_case "all groups of a build may open ping sockets" showed 'groups: 0 2147418111$'
 printf '#!/bin/sh\necho buildah version 1.23.1\n' | install /dev/stdin "$LAB_RUN/sbin/buildah"

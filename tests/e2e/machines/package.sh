@@ -131,7 +131,7 @@ test_case "its script installs it" there sh -c "umask 077 && /opt/$archive/insta
 test_case "for all users, whatever the umask" lacks . there find /usr/local/lib/wherry /usr/local/share/man ! -perm -o=r
 test_case "zsh looks where that puts its completion" zsh_finds "$away"
 # An OCI runtime is what it needs; this one brings libraries.
-for file in $(command -v crun) $(ldd "$(command -v crun)" | grep -o '/[^ ]*'); do
+for file in $(command -v crun) $("$top/deploy/demo/ldd.sh" "$(command -v crun)" | grep -o '/[^ ]*'); do
     mkdir -p "$away/${file%/*}"
     cp -L "$file" "$away/$file"
 done

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154
 #
 # What a run of critest, the validation suite of kubernetes-sigs/cri-tools, needs without the internet. A registry at
 # 127.0.0.1:5000 mirrors the suite's registries, and has stand-ins for its images.
@@ -50,7 +50,7 @@ critest_images() (
     dpkg-deb -x busybox_*.deb package
     cp "$(find package -type f -name busybox -path '*/bin/*')" /usr/bin/{pgrep,ipcs} busybox/bin/
     find busybox/bin -type l -exec ln -f busybox/bin/busybox {} ';'
-    ldd busybox/bin/{busybox,pgrep,ipcs} | grep -o '[[:space:]]/[^ ]*' | sort -u | xargs cp -L --parents -t busybox
+    "$top/deploy/demo/ldd.sh" busybox/bin/{busybox,pgrep,ipcs} | grep -o '[[:space:]]/[^ ]*' | sort -u | xargs cp -L --parents -t busybox
     ln -s /run nginx/var/run
     sed 's/listen 80;/listen 12003;/' nginx/etc/nginx/nginx.conf >nginx/etc/nginx/host.conf
     REALGCC=gcc musl-gcc -static -include stdio.h -include unistd.h -xc -o setuid/print-uid - <<<'int main(void) { printf("Effective uid: %u\n", geteuid()); }'
