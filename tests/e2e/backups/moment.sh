@@ -27,7 +27,7 @@ services:
         until [ -e /mail/go ]; do sleep 0.2; done
         while [ -e /mail/go ] && n=$$((n + 1)); do
           echo $$n >/mail/new/$$n && mv /mail/new/$$n /mail/cur/$$n && echo $$n >>/index/log
-          mv /mail/a /mail/z 2>/dev/null || mv /mail/z /mail/a
+          [ -e /mail/files-only ] || mv /mail/a /mail/z 2>/dev/null || mv /mail/z /mail/a
           usleep 30000
         done
         sleep 1d
@@ -145,7 +145,8 @@ cat >"$LAB_DATA/without-fuse" <<END
 exec unshare --mount --propagation private sh -c 'mount --bind /dev/null /dev/fuse && exec "\$@"' - "$WHERRY" "\$@"
 END
 chmod +x "$LAB_DATA/without-fuse" && daemon_stop 1 && WHERRY_DAEMON=$LAB_DATA/without-fuse daemon_start 1 || exit 1
-touch "$mail/go" && w 1 restart app.mail >/dev/null && wait_for 20 "new mail" test "$mail/cur" -nt "$mail/go"
+# A live backup rightly fails as incomplete if a directory is renamed and comes back while it is read.
+touch "$mail"/{files-only,go} && w 1 restart app.mail >/dev/null && wait_for 20 "new mail" test "$mail/cur" -nt "$mail/go"
 test_case "a node without FUSE says that it has read live files" reports app_mail 'cannot use FUSE'
 test_case "but not if nothing changes" eval 'backs_up ".method == \"live\" and .inconsistency == \"\"" app_idle'
 test_case "no temporary files stay" wait_for 10 "the cleanup" has_no_leftovers 1

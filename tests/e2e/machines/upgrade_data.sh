@@ -74,10 +74,11 @@ test_case "the nodes are active and rebalancing is on" settings_are_back
 kill_upgrade() {
     sed -i 's/^x-common: &common {/&x-wherry: {failover: 1ms}, /' "$home/app.yaml" && laptop deploy -f app.yaml || return 1
     before=$(task_ids)
-    cp -r "$home/slow" "$home/again" && echo '# another build' >>"$home/again/wherry"
+    # This release waits longer for a node if links or disks are slow, so the daemon starts only when b is down.
+    cp -r "$home/slow" "$home/again" && sed -i "s,sleep 4,until [ -e '$LAB_DATA/down' ]; do sleep 0.1; done," "$home/again/wherry"
     on 9 sh -c 'echo $$ >"$1" && exec wherry upgrade --from again --timeout 20s --monitor 15s b' - "$LAB_DATA/upgrade.pid" &
     wait_for 60 "the restart" on 2 cmp /usr/local/lib/wherry/wherry "$home/again/wherry" &&
-        wait_for 60 "b to count as down" prints down on 1 wherry node ls --format '{status}' &&
+        wait_for 60 "b to count as down" prints down on 1 wherry node ls --format '{status}' && touch "$LAB_DATA/down" &&
         wait_for 60 "the daemon" on 2 wherry node ls &&
         on 9 sh -c 'kill -KILL "$(cat "$1")"' - "$LAB_DATA/upgrade.pid" && ! wait $! && settings_are_back
 }
