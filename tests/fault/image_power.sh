@@ -168,7 +168,9 @@ echo "     ($full of 11 loads had too little room)"
 [ $full -gt 3 ] && ok "some had too little room" || fail "some had too little room"
 
 # A pull that meets a full disk deletes what is unused and goes on.
-drive load "$images/redis.tar" >/dev/null
+# The image of Redis has this machine's libraries, whose sizes differ.
+new_disk $((32 + 4 * $(du -m "$images/redis.tar" | cut -f1)))
+is "the image that makes room is loaded" "$(drive load "$images/redis.tar" >/dev/null; echo $?)" 0
 drive keep >/dev/null
 fill 1400
 is "a pull makes room by what is unused" "$(drive pull "$registry/torture:1" >/dev/null; echo $?)" 0
