@@ -26,5 +26,5 @@ RUN = $(QEMU_$(ARCH)) -L /usr/$(TRIPLET)
 ALL_CFLAGS += -isystem $(SYSROOT)/usr/include -isystem $(SYSROOT)/usr/include/$(TRIPLET)
 endif
 
-# Debug symbols are found by the build ID, which musl's compiler leaves out unless asked.
+# Debug symbols are found by the build ID, which the linker leaves out unless asked.
 MUSL_CC += $(if $(SYMBOLS),-Wl$(comma)--build-id)

@@ -44,7 +44,7 @@ $(SYSROOT): deploy/static/unpack.sh
 	  libbz2-1.0 libcmocka-dev libcmocka0) >$@.log 2>&1 || { cat $@.log >&2; exit 1; }
 
 # The linker warns of functions that glibc would load libraries for; libc.c sees to them.
-link_static = $(Q)$(CC) $(LDFLAGS) -static-pie -Wl,-z,relro,-z,now,--gc-sections -L$(SYSROOT)/usr/lib/$(TRIPLET) \
+link_static = $(Q)$(CC) $(LDFLAGS) -static-pie -Wl,-z,relro,-z,now,--gc-sections,--build-id -L$(SYSROOT)/usr/lib/$(TRIPLET) \
   $(addprefix -T ,$(filter %.ld,$^)) -o $@ $(filter %.o,$^) -Wl,--start-group $(1) -Wl,--end-group >$@.log 2>&1 || { cat $@.log >&2; exit 1; }; rm $@.log
 
 $(STATIC)/wherry: $(call obj,$(LIB_SRC) cli/main.c deploy/static/libc.c) $(IDLE_ORDER) | $(SYSROOT)
