@@ -49,7 +49,8 @@ slow_start() {
     strace -qf -b execve -o /dev/null -e trace=mount -e inject=mount:delay_enter=1s -p "$daemon" >/dev/null 2>&1 &
     tracer=$!
     wait_for 10 strace grep -q "^TracerPid:.$tracer" "/proc/$daemon/status" && out=$(run --rm --node n3 demo/busybox:1 echo late)
-    kill $tracer
+    # When strace detaches by itself, it can wait forever for a thread in vfork() whose child it has stopped.
+    kill -KILL $tracer
     wait $tracer
     [ "$out" = late ]
 }
