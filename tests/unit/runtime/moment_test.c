@@ -9,8 +9,10 @@
 #include "runtime/moment/view.h"
 
 #include <fcntl.h>
+#include <linux/capability.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -149,7 +151,8 @@ static void a_file_that_the_last_backup_has_is_not_copied_but_checked(void **sta
     shell("[ -z \"$(ls shadows)\" ]");
     assert_int_equal(moment_describe(moment, entry_at("b")).changed_ns, entry_at("b")->changed_ns);
     shell("cd from && mv d e && echo B >b");
-    if (geteuid() == 0) /* it takes a handle */
+    /* It takes a handle, which root in a container may not open. */
+    if (geteuid() == 0 && prctl(PR_CAPBSET_READ, CAP_DAC_READ_SEARCH) == 1)
         assert_string_equal(read_file("d/a"), "a\n");
     assert_null(moment_flaw(moment));
     assert_string_equal(read_file("b"), "B\n");
