@@ -15,7 +15,9 @@ $(TEST_LIB): $(TEST_LIB_OBJECTS)
 # Building the unit tests takes longer than running them, unless they are not optimized, and mold links them.
 ifeq ($(O),build/release)
 $(O)/tests/unit/%.o: OPTIMIZE = -O0
-$(UNIT): private ALL_LDFLAGS += $(if $(wildcard /usr/bin/mold),-fuse-ld=mold -Wl$(comma)--no-threads$(comma)--no-fork)
+# Debian 13's mold cannot read the linker scripts by which GCC 16 adds libgcc_s and libatomic.
+MOLD = -fuse-ld=mold -Wl,--no-threads,--no-fork -static-libgcc $(if $(findstring clang,$(CC)),,-fno-link-libatomic)
+$(UNIT): private ALL_LDFLAGS += $(if $(wildcard /usr/bin/mold),$(MOLD))
 endif
 
 # Where a test defines a function of the library, its own definition counts: see replaced.mk.
