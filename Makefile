@@ -109,7 +109,7 @@ $(O)/bin/wherry-vm: $(call obj,$(VM_SRC) $(VM_SHARED))
 $(O)/bin/wherry-shim: $(SHIM) $(wildcard runtime/shim/*.h) deploy/compile/flags.mk | has-compiler $(CROSS)
 	@mkdir -p $(@D)
 	$(call say,LD $@)
-	$(Q)$(MUSL_CC) $(LANGUAGE_FLAGS) $(ZERO_PADDING) -I. $(WARN) -Os $(SHIM_SYMBOLS) -static -ffunction-sections \
+	$(Q)$(MUSL_CC) $(LANGUAGE_FLAGS) $(call zero_padding,$(MUSL_CC)) -I. $(WARN) -Os $(SHIM_SYMBOLS) -static -ffunction-sections \
 	  -Wl,--gc-sections -o $@ $(SHIM)
 
 # Not a plain pattern rule, which would match the records of deleted headers in old dependency files.

@@ -6,9 +6,9 @@ GCC_MAJOR = 16
 # For the sanitizers, and to compile for another architecture.
 CLANG = clang-22
 LANGUAGE_FLAGS = -std=gnu23 -D_GNU_SOURCE
-# Without this, GCC's initializers leave padding and the rest of a union undefined. The kernel refuses a union bpf_attr
-# with such bytes, and they would leak into messages and files. clang always clears them.
-ZERO_PADDING = $(if $(findstring clang,$(CC)),,-fzero-init-padding-bits=all)
+# zero_padding(COMPILER): without it, GCC's initializers leave padding and the rest of a union undefined. The kernel refuses
+# a union bpf_attr with such bytes, and they would leak into messages and files. clang always clears them.
+zero_padding = $(if $(findstring clang,$(1)),,-fzero-init-padding-bits=all)
 
 SAN ?=
 comma := ,
@@ -61,7 +61,7 @@ MODE_CFLAGS = -fsanitize=fuzzer-no-link,$(SAN) -fno-sanitize-recover=all -fno-om
   $(if $(findstring address,$(SAN)),-D__SANITIZE_ADDRESS__) $(if $(findstring thread,$(SAN)),-D__SANITIZE_THREAD__)
 MODE_LDFLAGS = -fuse-ld=lld -fsanitize=$(SAN)
 endif
-ALL_CFLAGS = $(LANGUAGE_FLAGS) $(ZERO_PADDING) -I. -MMD -MP $(WARN) $(OPTIMIZE) $(CFLAGS) $(MODE_CFLAGS)
+ALL_CFLAGS = $(LANGUAGE_FLAGS) $(call zero_padding,$(CC)) -I. -MMD -MP $(WARN) $(OPTIMIZE) $(CFLAGS) $(MODE_CFLAGS)
 ALL_LDFLAGS = $(LDFLAGS) -Wl,--as-needed $(MODE_LDFLAGS)
 
 # An older compiler would only complain about an option.

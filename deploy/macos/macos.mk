@@ -28,7 +28,7 @@ CLIENT_SRC = $(filter-out $(CLIENT_LEFT_OUT),$(CLI) $(BASE) $(wildcard cluster/a
   $(filter $(addprefix build/records/,base/% store/% cluster/% cli/%),$(RECORDS))
 
 CLIENT_CFLAGS = $(LANGUAGE_FLAGS) -I. -include deploy/macos/compat.h -MMD -MP -ffunction-sections -fdata-sections
-CLIENT_CC_linux = $(CC) $(ZERO_PADDING) $(WARN) -O0 $(CFLAGS)
+CLIENT_CC_linux = $(CC) $(call zero_padding,$(CC)) $(WARN) -O0 $(CFLAGS)
 CLIENT_LINK_linux = -Wl,--gc-sections -lnng $(MSGPACK) -lssl -lcrypto -lfyaml -ljansson -lpthread
 CLIENT_AR_linux = ar
 # A function that macOS 13 lacks must fail the build, not the start of the program.
