@@ -6,8 +6,6 @@
 replicas_begin replicas-encryption
 database_begin
 
-connects_to() { guest 1 drbdsetup show | grep -E "address[[:space:]]+ipv4 $1:174[0-9]{2};"; }
-replicates_by() { await 60 "the address $1" connects_to "$1" && await 60 "two copies" copies_are current && commits_go_on; }
 placement() { echo "$(primary) $(tasks 3 shop.db | jq -r '.[] | select(.desired == "run") | .id')"; }
 
 # The row goes to the primary's node, so only replication can carry it between the two nodes.

@@ -44,7 +44,8 @@ is_unplugged() { ip -n "$LAB-lan" link show "p$1" | grep -q NO-CARRIER; }
 power_on() {
     local n=$1
     wait_for 10 "the last QEMU to release its port" is_unplugged "$n"
-    setsid nsenter --net="/run/netns/$LAB-lan" qemu-system-x86_64 -M q35 -accel tcg -cpu Nehalem -m 512 -nodefaults \
+    # QEMU emulates the CRC instruction of SSE 4.2 more slowly than the guest computes that checksum from a table.
+    setsid nsenter --net="/run/netns/$LAB-lan" qemu-system-x86_64 -M q35 -accel tcg -cpu Nehalem,-sse4.2 -m 512 -nodefaults \
         -no-user-config -display none -no-reboot -kernel "$vm/vmlinuz" -initrd "$vm/initrd.gz" \
         -chardev "file,id=console,append=on,path=$LAB_RUN/$n.log" -serial chardev:console \
         -append "console=ttyS0 quiet no_timer_check mitigations=off cryptomgr.notests panic=-1 stage=$n,$PREFIX,$LAB" \
@@ -164,6 +165,7 @@ sql() { timeout 60 psql -XAtq -v ON_ERROR_STOP=1 -d "$(database)" -c "$1"; }
 write_ledger() {
     local session
     while [ -e "$LAB_RUN/writing" ]; do
+        [ ! -e "$LAB_RUN/paused" ] || { sleep 0.5; continue; }
         session=$(date +%s%3N)000
         for id in $(seq "$session" $((session + 199))); do
             printf 'insert into ledger values (%s) returning id;\n\\! sleep 0.05\n' "$id"
@@ -197,7 +199,24 @@ nothing_is_lost() {
     return 1
 }
 
-settles() { await 120 "two copies" copies_are current && commits_go_on && nothing_is_lost; }
+# Under emulation, commits make a comparison of the copies take several times as long. So the client pauses for it,
+# unless $KEEP_WRITING is set. It still writes during the resync that comes first.
+is_current_or_pauses() {
+    copies_are current && return
+    [ -n "${KEEP_WRITING:-}" ] || ! shows 'being compared' w 3 status || touch "$LAB_RUN/paused"
+    return 1
+}
+
+catches_up() {
+    local status=0
+    await 120 "two copies" is_current_or_pauses || status=1
+    rm -f "$LAB_RUN/paused"
+    return $status
+}
+
+settles() { catches_up && commits_go_on && nothing_is_lost; }
+connects_to() { guest 1 drbdsetup show | grep -E "address[[:space:]]+ipv4 $1:174[0-9]{2};"; }
+replicates_by() { await 60 "the address $1" connects_to "$1" && await 60 "two copies" copies_are current && commits_go_on; }
 is_sound() { w 3 exec -e PGUSER=postgres shop.db pg_amcheck --install-missing --heapallindexed -t ledger; }
 
 read_image() { # read_image N DIRECTORY
