@@ -58,4 +58,10 @@ test_case "that does not enable it either" lacks 'S01|service' traces our-server
 test_case "with nothing missing, nothing is said" outputs "" inside /packages/install.sh runc our-server
 test_case "an unknown package is an error" says 'no-such-package' inside /packages/install.sh no-such-package
 test_case "no target calls apt itself" exits 1 grep -rnE 'apt(-get)? .*(install|remove|purge)' --include=Makefile --include='*.mk' --exclude-dir=build "$top"
+
+# Without the variables of the make that runs this script.
+build_with() { env -u MAKEFLAGS make -s -C "$top" "CC=$1" deps-build; }
+printf '#!/bin/sh\necho 15.2.0\n' | install /dev/stdin "$LAB_DATA/old-gcc"
+test_case "an old compiler is refused" says "requires GCC 16 or newer, but '.*old-gcc' is version 15.2.0" build_with "$LAB_DATA/old-gcc"
+test_case "so is a missing one" says "'no-such-gcc' is missing: see .* docs/start/install.md" build_with no-such-gcc
 finish
