@@ -45,7 +45,8 @@ enum {
     COME_BACK_MS = 60000,
     PAUSE_MS = 40,
     ADD_MS = 150, /* between two elements */
-    LOOK_MS = 200,
+    LOOK_MS = 400,
+    FIRST_LOOKER = CALLERS + 2,
 };
 
 /* What happened to one register, by all callers. */
@@ -76,6 +77,7 @@ static struct linear_add adds[ADDS_MAX];
 static int adds_n;
 static struct linear_look looks[LOOKS_MAX];
 static int looks_n;
+static pthread_mutex_t looks_lock = PTHREAD_MUTEX_INITIALIZER;
 static atomic_long counts[4]; /* writes done, refused, unknown; reads */
 static atomic_long longest_ms, last_write_ms;
 enum {
@@ -336,8 +338,8 @@ static bool look(struct caller *c, int m)
     struct linear_look l = {.began = now_ns()};
     struct client_request as = new_request();
     struct err err;
-    if (looks_n == LOOKS_MAX || call(c, m, &as, "token.list", &empty_type, &request,
-                                     &token_list_reply_type, &reply, CALL_MS, &err) < 0)
+    if (call(c, m, &as, "token.list", &empty_type, &request, &token_list_reply_type, &reply,
+             CALL_MS, &err) < 0)
         return false;
     l.ended = now_ns();
     bool *has = mem_alloc(ADDS_MAX, sizeof(*has));
@@ -349,15 +351,22 @@ static bool look(struct caller *c, int m)
     }
     record_release(&token_list_reply_type, &reply);
     l.has = has;
-    looks[looks_n++] = l;
-    return true;
+    pthread_mutex_lock(&looks_lock);
+    bool fits = looks_n < LOOKS_MAX;
+    if (fits)
+        looks[looks_n++] = l;
+    else
+        free(has);
+    pthread_mutex_unlock(&looks_lock);
+    return fits;
 }
 
+/* Each node has a thread for this, so that one which hangs does not hold up the others' looks. */
 static void *look_at_set(void *arg)
 {
     struct caller *c = arg;
     while (!atomic_load(&over)) {
-        look(c, (int)below(c, (unsigned)members));
+        look(c, c->number - FIRST_LOOKER);
         pause_ms(LOOK_MS);
     }
     return NULL;
@@ -467,7 +476,7 @@ static void begin(struct caller *c, int number, void *(*job)(void *))
 
 int main(int argc, char **argv)
 {
-    static struct caller callers[CALLERS + 3], last;
+    static struct caller callers[FIRST_LOOKER + MEMBERS_MAX], last;
     int64_t seconds;
     setvbuf(stdout, NULL, _IOLBF, 0);
     signal(SIGPIPE, SIG_IGN);
@@ -481,13 +490,14 @@ int main(int argc, char **argv)
         begin(&callers[i], i, work);
     begin(&callers[CALLERS], CALLERS, turn_over);
     begin(&callers[CALLERS + 1], CALLERS + 1, add_elements);
-    begin(&callers[CALLERS + 2], CALLERS + 2, look_at_set);
+    for (int i = FIRST_LOOKER; i < FIRST_LOOKER + members; i++)
+        begin(&callers[i], i, look_at_set);
     int64_t began_ms = clock_boot_ms();
     while (!atomic_load(&over) && clock_boot_ms() < began_ms + 1000 * seconds)
         pause_ms(100);
     atomic_store(&over, true);
     seconds = (clock_boot_ms() - began_ms) / 1000;
-    for (int i = 0; i < CALLERS + 3; i++)
+    for (int i = 0; i < FIRST_LOOKER + members; i++)
         pthread_join(callers[i].thread, NULL);
     bool back = quick || read_all(&last);
     printf(
