@@ -87,11 +87,11 @@ test_case "after a split one holder is left, and none after 'off'" split
 
 short_lived() {
     renewed shop.test w 1 ingress renew shop.test && load_begin shop.test 1 &&
-        renewed shop.test true && renewed shop.test true && [ "$(load_end 1)" = 0 ]
+        renewed shop.test sleep 30 && renewed shop.test sleep 30 && [ "$(load_end 1)" = 0 ]
 }
 if [ "${LONG:-}" ]; then
     fault plain
-    pebble_start 30 false
+    pebble_start 60 false # an order has the last third of that, which must be enough on a busy machine
     test_case "without ARI, certificates are renewed before they expire" short_lived
 fi
 finish

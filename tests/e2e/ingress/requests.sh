@@ -91,7 +91,11 @@ test_case "after such a failure, POSTs get new connections" fails_unpooled
 # HAProxy 2.6 answers 500 then.
 after_hint() { end_pause && ask 1 "https://shop.test/ok[1-100]" >/dev/null && shows "^50[02]$" ask 1 -w '\n%{http_code}\n' -d pay=1 "--$1" https://shop.test/{ok,"hint/$1"} && soon ran 1 "/hint/$1"; }
 for version in http1.1 http2; do test_case "so does one by $version that gets only an early hint" after_hint $version; done
-ends_late() { ask 1 "https://shop.test/ok[1-100]" >/dev/null && outputs 502 python3 "$top/tests/e2e/lib/ingress/late_end.py" "$PREFIX.1" shop.test "$1" && soon ran 1 "$1"; }
+# Python can take so long to start that the site is no longer busy. So it starts first, and then waits for the other requests.
+ends_late() {
+    outputs 502 python3 "$top/tests/e2e/lib/ingress/late_end.py" "$PREFIX.1" shop.test "$1" "$LAB_RUN/started" \
+        < <(wait_for 30 "the client" rm "$LAB_RUN/started" && ask 1 "https://shop.test/ok[1-100]" >/dev/null) && soon ran 1 "$1"
+}
 test_case "so does one whose end comes in a frame of its own" fails_when_busy /die/late ends_late
 test_case "a GET to a busy site that gets no response runs twice" fails 2 shop.test /die/busy 100
 test_case "a GET with a body runs once" fails 1 shop.test /die/body 3 -X GET -d query

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""late_end.py ADDRESS HOST PATH: send a POST by HTTP/2 whose stream ends after its body, and print whether it got a 502."""
+"""late_end.py ADDRESS HOST PATH FILE: send a POST by HTTP/2 whose stream ends after its body, and print whether it got a 502.
+
+It creates FILE once it has started, and sends the request when its standard input ends.
+"""
 import socket
 import ssl
 import sys
@@ -17,9 +20,11 @@ def literal(name, value):
     return bytes([0, len(name)]) + name.encode() + bytes([len(value)]) + value.encode()
 
 
-address, host, path = sys.argv[1:]
+address, host, path, started = sys.argv[1:]
 context = ssl._create_unverified_context()
 context.set_alpn_protocols(["h2"])
+open(started, "w").close()
+sys.stdin.read()
 connection = context.wrap_socket(socket.create_connection((address, 443), 60), server_hostname=host)
 fields = {":method": "POST", ":scheme": "https", ":authority": host, ":path": path, "content-length": "5"}
 connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0)
