@@ -11,7 +11,8 @@
 . "$(dirname "$0")/../lib.sh"
 . "$top/tests/e2e/lib/ingress/lib.sh"
 . "$top/tests/e2e/lib/kubernetes/lib.sh"
-[ -d "${GITEA_CHART:-}" ] && [ -d "${GITEA_SOURCE:-}" ] || skip_all "set GITEA_CHART and GITEA_SOURCE to directories"
+[ -d "${GITEA_CHART:-}" ] && [ -d "${GITEA_SOURCE:-}/docker/rootless" ] ||
+    skip_all "set GITEA_CHART to the chart's directory, and GITEA_SOURCE to a checkout that has docker/rootless"
 chart=$(realpath "$GITEA_CHART") scripts=$(realpath "$GITEA_SOURCE/docker/rootless")
 files=$top/tests/e2e/lib/kubernetes/gitea
 old=1.25.4 new=1.25.5
@@ -60,6 +61,7 @@ key() { w 1 exec git.git-gitea grep -E '^(SECRET_KEY|INTERNAL_TOKEN)' /data/gite
 
 test_case "the chart's defaults translate" w 1 convert -f <(helm template git "$chart") git
 test_case "the images load" load_images
+[ $failed = 0 ] || exit 1
 
 test_case "the chart installs" deploy --set "image.tag=$old"
 test_case "with its settings and its admin" runs "$old" git.test First first-Password
