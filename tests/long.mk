@@ -69,7 +69,10 @@ SCRIPT_PARTS = $(foreach part,$(LONG_PARTS),$(if $(LONG_$(part)),$(part)))
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
 # The scripts of these parts mostly wait for daemons, so they run beside the parts that keep the processors busy.
-BESIDE = $(filter-out $(GROUP_guests) release macos sleep,$(SCRIPT_PARTS))
+WAITING = $(filter-out $(GROUP_guests) release macos sleep,$(SCRIPT_PARTS))
+# These do the same work however long it takes, so they get the processor time that the others leave.
+COMPUTING = lint raft sim staged planted
+IN_LANES = WAITING="$(WAITING)" COMPUTING="$(COMPUTING)"
 
 # Two guests keep two processors busy.
 long-drbd long-kernel long-kubeadm: export CHECK_JOBS = 1
@@ -109,13 +112,13 @@ FROM_ANY_RELEASE = $(call scripts,e2e/machines/upgrade e2e/cluster/level e2e/ima
 .PHONY: check-long check-long-status check-long-verdict $(GROUPS:%=check-long-%) $(LONG_PARTS:%=check-long-%) $(LONG_PARTS:%=long-%)
 
 check-long:
-	@BESIDE="$(BESIDE)" tests/long.sh $(if $(TURN),turn $(TURN),resume) $(LONG_PARTS)
+	@$(IN_LANES) tests/long.sh $(if $(TURN),turn $(TURN),resume) $(LONG_PARTS)
 
 $(GROUPS:%=check-long-%): check-long-%:
-	@BESIDE="$(BESIDE)" tests/long.sh resume $(GROUP_$*)
+	@$(IN_LANES) tests/long.sh resume $(GROUP_$*)
 
 check-long-status check-long-verdict: check-long-%:
-	@tests/long.sh $* $(LONG_PARTS)
+	@$(IN_LANES) tests/long.sh $* $(LONG_PARTS)
 
 release-tag release-attach: check-long-verdict
 

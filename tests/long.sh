@@ -3,9 +3,9 @@
 # Run the parts of long.mk, and keep the last result of each in tests/long_results.
 #
 #   long.sh run PART...       run these
-#   long.sh resume PART...    run those that have not passed on this product code, the stalest first. Those that are
-#                             also in $BESIDE run at the same time as the others, in a clone
-#   long.sh status PART...    list them in that order
+#   long.sh resume PART...    run those that have not passed on this product code, the stalest first. Three lanes
+#                             run at once: the parts in $WAITING, those in $COMPUTING, and the others
+#   long.sh status PART...    list them in that order, and add up the time of each lane
 #   long.sh verdict PART...   fail unless the committed results say that all have passed on the committed product code
 #   long.sh turn N PART...    run the Nth, counting round and round
 cd "$(dirname "$0")/.." || exit 2
@@ -55,26 +55,43 @@ run() { # run PART...
     [ ${#failed[@]} = 0 ] || { echo "failed: ${failed[*]}"; return 1; }
 }
 
-# Two makes in one work tree would write the same files, so the second lane has a clone.
-run_in_two_lanes() { # run_in_two_lanes PART...
-    local part first=() second=() status=0
-    for part; do
-        if [[ " ${BESIDE:-} " == *" $part "* ]]; then second+=("$part"); else first+=("$part"); fi
-    done
-    if [ ${#first[@]} = 0 ] || [ ${#second[@]} = 0 ] || ! is_committed; then
+lane_of() { # lane_of PART
+    if [[ " ${WAITING:-} " == *" $1 "* ]]; then
+        echo waiting
+    elif [[ " ${COMPUTING:-} " == *" $1 "* ]]; then
+        echo computing
+    else
+        echo main
+    fi
+}
+
+# Two makes in one work tree would write the same files.
+run_in_clone() { # run_in_clone NICENESS PART...
+    local clone
+    clone=$(mktemp -d -p "${TMPDIR:-/var/tmp}") && chmod 755 "$clone" && git clone -q . "$clone" || return 2
+    # A background job would ignore Ctrl-C.
+    LONG_WORK_TREE=$PWD LAB_SUFFIX=${LAB_SUFFIX:-}b nice -n "$1" env --default-signal=INT "$clone/tests/long.sh" run "${@:2}" ||
+        { echo "the logs of ${*:2} are in $clone/build/logs"; return 1; }
+    rm -rf "$clone"
+}
+
+run_in_lanes() { # run_in_lanes PART...
+    local part lane job jobs=() status=0
+    local -A lanes=() niceness=([waiting]=0 [computing]=5)
+    for part; do lanes[$(lane_of "$part")]+=" $part"; done
+    if [ ${#lanes[@]} -lt 2 ] || ! is_committed; then
         run "$@"
         return
     fi
-    clone=$(mktemp -d -p /var/tmp) && chmod 755 "$clone" && git clone -q . "$clone" || return 2
-    # A background job would ignore Ctrl-C.
-    LONG_WORK_TREE=$PWD LAB_SUFFIX=${LAB_SUFFIX:-}b env --default-signal=INT "$clone/tests/long.sh" run "${second[@]}" &
-    run "${first[@]}" || status=1
-    if wait $!; then
-        rm -rf "$clone"
-    else
-        echo "the logs of ${second[*]} are in $clone/build/logs"
-        status=1
-    fi
+    for lane in "${!niceness[@]}"; do
+        [ -n "${lanes[$lane]}" ] || continue
+        # shellcheck disable=SC2086 # a list of parts
+        run_in_clone "${niceness[$lane]}" ${lanes[$lane]} &
+        jobs+=($!)
+    done
+    # shellcheck disable=SC2086
+    run ${lanes[main]} || status=1
+    for job in "${jobs[@]}"; do wait "$job" || status=1; done
     return $status
 }
 
@@ -92,17 +109,24 @@ states() { # states PART...
 
 status() { grep -sv '^#' $RESULTS | states "$@"; }
 
+# Reads the lines of status.
+lane_times() {
+    local part state
+    while read -r part state; do echo "$(lane_of "$part") $state"; done |
+        awk '/ min$/ {sum[$1] += $(NF - 1)} END {for (lane in sum) printf "the %s lane took %.1f hours\n", lane, sum[lane] / 60}' | sort
+}
+
 DONE=' passed on this code'
 command=$1
 shift
 case $command in
 run) run "$@" ;;
-status) status "$@" | awk '{print} / min$/ {n++; sum += $(NF - 1)} END {printf "%d of %d parts have a result, and took %.1f hours\n", n, NR, sum / 60}' ;;
+status) status "$@" && status "$@" | lane_times ;;
 resume)
     is_committed || DONE='^$'
     mapfile -t due < <(status "$@" | grep -v "$DONE" | cut -d' ' -f1)
     echo "${#due[@]} of $# parts are due: ${due[*]}"
-    run_in_two_lanes "${due[@]}"
+    run_in_lanes "${due[@]}"
     ;;
 verdict)
     passed=$(git show HEAD:./$RESULTS | states "$@")

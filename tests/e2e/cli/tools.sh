@@ -90,11 +90,17 @@ test_case "that run is not recorded either" prints 'has no result' tests/long.sh
 test_case "the environment cannot shorten a run" equal "$(CUTS=10 ran run e)" e
 test_case "turns go round" equal "$(ran turn 4 a b c) $(ran turn 5 a b c) $(ran turn 6 a b c)" "b c a"
 
-# Each of the two parts ends only when it has seen the other one begin.
+# Each of the three parts notes its priority, and ends only when it has seen the others begin.
 # shellcheck disable=SC2016
-printf 'long-x long-y: long-%%:\n\t@touch %s/began-$*; timeout 60 sh -c "until ls %s/began-x %s/began-y; do sleep 0.1; done"\n' \
-    "$LAB_RUN" "$LAB_RUN" "$LAB_RUN" >>Makefile && commit
-test_case "parts that mostly wait run beside the others" env BESIDE=y tests/long.sh resume x y
-test_case "the results of both are recorded" outputs 2 grep -c '^[xy] *passed' tests/long_results
+printf 'long-x long-y long-z: long-%%:\n\t@cd %s; nice >began-$*; timeout 60 sh -c "until ls began-x began-y began-z; do sleep 0.1; done"\n' \
+    "$LAB_RUN" >>Makefile && commit
+in_lanes() { TMPDIR=$LAB_RUN WAITING="b f y" COMPUTING=z tests/long.sh "$@"; }
+test_case "three lanes run at once" in_lanes resume x y z
+test_case "the results of all are recorded" outputs 3 grep -c '^[xyz] *passed' tests/long_results
+test_case "only what computes has a lower priority" equal "$(cat "$LAB_RUN"/began-[xyz] | xargs)" "$(nice) $(nice) $(nice -n 5 nice)"
+sed -i -E '/^[yb] /s/[0-9]+$/45/' tests/long_results
+test_case "the status adds up the time of a lane" prints '^the waiting lane took 1.5 hours' in_lanes status b x y z
+printf 'long-f:\n\t@false\n' >>Makefile && commit
+test_case "a failure in a clone fails the run" says 'the logs of f are in' in_lanes resume f g
 test_case "release-tag asks for the verdict" says '^never +has no result' make -C "$top" release-tag LONG_PARTS=never
 finish
