@@ -50,6 +50,9 @@ cluster() {
 # rolled_out SERVICE: its update has been monitored to the end, as it has by the time a reader types on.
 rolled_out() { wait_for 30 "the rollout" not prints updating laptop history "$1"; }
 
+# With start-first, a deploy returns before the tasks that it replaced have stopped.
+old_tasks_stopped() { wait_for 60 "the old tasks to stop" lacks stopping laptop ps; }
+
 # resolve NAME: the laptop finds machine a under this name.
 resolve() { run laptop "echo $PREFIX.1 $1 >>/etc/hosts"; }
 
