@@ -26,7 +26,7 @@ LONG_churn = $(call scripts,e2e/cluster/churn)
 LONG_steady = $(call scripts,e2e/services/steady_long bench/system_calls)
 LONG_stories = $(call scripts,e2e/cluster/stories_long)
 LONG_services = $(call scripts,fault/single fault/reboots fault/daemon_kills e2e/security/ways_out e2e/web/notify \
-  e2e/compose/partners_long)
+  e2e/compose/partners_long $(addprefix e2e/services/,breakages drain_load real_app))
 LONG_images = $(call scripts,fault/image_power e2e/builds/build_long e2e/builds/dockerfile)
 LONG_ingress = $(call scripts,fault/certificates fault/sites e2e/ingress/ingress_load \
   e2e/ingress/requests) $(wildcard tests/e2e/ingress/*_long.sh)
@@ -46,9 +46,10 @@ CRIU_PACKAGE = $(shell grep -qs CODENAME=noble /etc/os-release || echo criu)
 TEST_PACKAGES += containernetworking-plugins $(CRIU_PACKAGE)
 LONG_backups = $(wildcard tests/e2e/backups/*_long.sh) $(call scripts,e2e/backups/disaster e2e/backups/restore fault/fulldisk_data_long)
 TEST_PACKAGES += vde-switch
-LONG_network = $(wildcard tests/e2e/mesh/*_long.sh) tests/e2e/network/probes.sh
+LONG_network = $(wildcard tests/e2e/mesh/*_long.sh) $(call scripts,e2e/network/probes e2e/network/service_address)
 LONG_profiles = $(call scripts,e2e/network/profiles)
-LONG_docker = $(call scripts,e2e/docker/differential_commands e2e/docker/differential_compose e2e/compose/import_host_long)
+LONG_docker = $(call scripts,e2e/docker/differential_commands e2e/docker/differential_compose e2e/compose/import \
+  e2e/compose/import_host_long)
 LONG_ui = $(call scripts,e2e/web/ui) $(wildcard tests/e2e/web/*_long.sh)
 LONG_vm = $(wildcard tests/e2e/vm/vm_*.sh)
 LONG_drbd = $(call scripts,vm/drbd/incidents vm/drbd/killed_daemons vm/drbd/operations vm/drbd/backup vm/drbd/guide \
@@ -58,7 +59,7 @@ LONG_power-cuts = $(call scripts,vm/drbd/power_cuts)
 LONG_boot = $(call scripts,vm/systemd vm/shutdown vm/check)
 LONG_server = $(call scripts,vm/server vm/machine)
 LONG_os = $(filter-out %/lib.sh,$(wildcard tests/vm/os/*.sh)) $(call scripts,e2e/machines/os_slots e2e/machines/os_upgrade_long)
-LONG_machines = $(call scripts,e2e/machines/machine_long)
+LONG_machines = $(call scripts,e2e/cli/check_host $(addprefix e2e/machines/,machine machine_long package))
 LONG_lxc = $(call scripts,e2e/machines/lxc_long)
 LONG_macos = $(call scripts,e2e/machines/macos_long)
 LONG_docs = $(call scripts,e2e/cli/guides)

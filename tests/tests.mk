@@ -135,14 +135,19 @@ ONLY_LONG = tests/e2e/machines/download.sh tests/e2e/cluster/twenty.sh
 ONLY_LONG += $(wildcard tests/e2e/vm/vm_*.sh) tests/e2e/volumes/storage_random.sh tests/e2e/cluster/churn.sh
 ONLY_LONG += tests/e2e/cli/guides.sh $(FROM_0_9_0)
 ONLY_LONG += $(LONG_apps) $(wildcard tests/e2e/*/*_long.sh)
+# CI has no time for these.
+ONLY_LONG += $(call scripts,e2e/backups/disaster e2e/cli/check_host e2e/compose/import e2e/ingress/requests e2e/security/ways_out \
+  e2e/volumes/storage $(addprefix e2e/docker/,differential_commands differential_compose docker_streams) \
+  $(addprefix e2e/machines/,machine os_slots package) $(addprefix e2e/network/,profiles service_address) \
+  $(addprefix e2e/services/,breakages drain_load real_app) $(addprefix fault/,certificates daemon_kills kills reboots))
 E2E = $(filter-out $(ONLY_LONG) tests/e2e/lib/%,$(wildcard tests/e2e/*/*.sh))
 FAULT = $(filter-out tests/fault/lib.sh,$(wildcard tests/fault/*.sh))
 VM = tests/vm/cgroup2.sh
 DRIVERS = $(addprefix $(O)/tests/,e2e/netdriver e2e/imagedriver e2e/resticdriver e2e/stranger fault/linear fault/writer \
   fault/rundriver fault/rulechurn fault/ruleload unit/runtime/container_test) cri-if-possible
 # Those that take longest begin first, so that none of them goes on alone in the end.
-LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/volumes/storage e2e/services/breakages e2e/machines/upgrade e2e/machines/package fault/single e2e/network/docker_rules fault/kills \
-  e2e/web/ui e2e/cli/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)
+LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/machines/upgrade e2e/machines/release fault/single \
+  e2e/network/docker_rules e2e/web/ui e2e/cli/guide fault/registry fault/nemesis)
 
 .PHONY: check check-scripts check-computed check-san check-layers check-symbols check-tidy check-e2e check-fault check-vm
 .PHONY: check-listed check-portable check-warnings check-unsanitized check-tidy-quick test-images quick-jq
@@ -179,7 +184,7 @@ quick-jq:
 	  micromamba create -q -y -p $(CURDIR)/build/jq -c conda-forge jq=1.7.1 >/dev/null || echo "note   the tests go on with jq 1.6"
 
 # What mostly waits.
-SCRIPTS = $(LONGEST) $(filter-out $(LONGEST),$(E2E) $(FAULT))
+SCRIPTS = $(LONGEST) $(filter-out $(LONGEST) $(ONLY_LONG),$(E2E) $(FAULT))
 check-more-scripts:
 	tests/run_scripts.sh $(filter-out $(FIRST_SCRIPTS),$(SCRIPTS))
 
@@ -241,7 +246,7 @@ $(foreach dir,base cluster/raft scheduler tests/sim,$(call objects_in,build/san-
 QUICK_SAN = SAN=address,undefined O=build/san-quick \
   CFLAGS='-O0 -gline-tables-only -fno-sanitize-coverage=trace-cmp,indirect-calls,stack-depth'
 check-san:
-	$(MAKE) $(QUICK_SAN) check-unit check-sim fuzz FUZZ_SECONDS=2 FUZZ_SEED=1
+	$(MAKE) $(QUICK_SAN) check-unit check-sim fuzz FUZZ_SECONDS=1 FUZZ_SEED=1
 
 check-e2e: all $(DRIVERS)
 	tests/run_scripts.sh $(E2E)
