@@ -77,6 +77,8 @@ IN_LANES = WAITING="$(WAITING)" COMPUTING="$(COMPUTING)"
 
 # Two guests keep two processors busy.
 long-drbd long-kernel long-kubeadm: export CHECK_JOBS = 1
+# These scripts first wait for downloads, so all would start at once. A guest that then stalls loses its ssh connection.
+long-os: export CHECK_JOBS = 2
 
 # Swap is machine-wide, and these scripts turn it on and off.
 long-sleep: export CHECK_JOBS = 1
