@@ -36,6 +36,8 @@ os_begin() {
     trap 'count_exit; os_finish' EXIT
     laptop_up
     printf 'StrictHostKeyChecking accept-new\nUserKnownHostsFile /root/.ssh/guests\n' >>"$home/.ssh/config"
+    # On a busy machine, a guest that writes a slot stays in its kernel for longer than the 45 s that ssh would wait.
+    echo 'ServerAliveCountMax 12' >>"$home/.ssh/config"
     in_host 9 sysctl -qw net.ipv4.ip_forward=0
     for n in 1 2 3 4 5; do leases+=("--dhcp-host=$(guest_mac $n),$(guest_address $n)"); done
     in_host 9 dnsmasq --conf-file=/dev/null --no-resolv --no-hosts --local=/#/ --host-record="laptop.test,$PREFIX.9" --no-ping \
