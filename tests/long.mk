@@ -77,11 +77,14 @@ IN_LANES = WAITING="$(WAITING)" COMPUTING="$(COMPUTING)"
 
 # Two guests keep two processors busy.
 long-drbd long-kernel long-kubeadm: export CHECK_JOBS = 1
-# These scripts first wait for downloads, so all would start at once. A guest that then stalls loses its ssh connection.
+# These scripts first wait for downloads, so all would start at once, and their guests would starve.
 long-os: export CHECK_JOBS = 2
 
 # Swap is machine-wide, and these scripts turn it on and off.
 long-sleep: export CHECK_JOBS = 1
+
+# Two of these scripts build the archive in the work tree.
+long-machines: export CHECK_JOBS = 1
 
 # What else a part builds.
 BUILD_cri = cri
