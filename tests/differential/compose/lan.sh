@@ -21,7 +21,8 @@ while True:
     header, answer = bytes.fromhex("8180 0001 0001 0000 0000"), bytes.fromhex("c00c 0001 0001 0000003c 0004 c6336407")
     server.sendto(query[:2] + header + question + answer, client)
 ' "${HOST_IP:?}" &
-trap 'kill $!; on_host ip link del lan0; ip netns del "$neighbor"' EXIT
+name_server=$!
+trap 'kill $name_server; on_host ip link del lan0; ip netns del "$neighbor"' EXIT
 
 export HOST_IP
 cat >compose.yaml <<'YAML'
