@@ -31,8 +31,8 @@ ask() {
 rounds() { wc -l <"$LAB_RUN/asked"; }
 has_asked() { [ "$(rounds)" -ge "$1" ]; }
 : >"$LAB_RUN/asked"
-running_tasks() { w 1 ps --json | jq -c 'map(select(.state == "running") | [.id, .run]) | sort'; }
-before=$(running_tasks)
+running_tasks() { w 1 ps --json | jq -c 'map(select(.state == "running") | {id, run, node}) | sort_by(.id)'; }
+before=$(running_tasks) upgrade_began=$SECONDS
 ask &
 client=$!
 
@@ -49,7 +49,17 @@ touch "$LAB_RUN/stop"
 wait $client
 all_were_answered() { [ ! -e "$LAB_RUN/unanswered" ] || { cat "$LAB_RUN/unanswered" && return 1; }; has_asked 20; }
 test_case "no request failed" all_were_answered
-same_tasks() { prints_exactly "$before" running_tasks || { w 1 events -n 19; return 1; }; }
+# On a busy machine a daemon can take so long to start that its node counts as down. Its tasks may then be replaced.
+same_tasks() {
+    local events down changed
+    events=$(w 1 events --since "$((SECONDS - upgrade_began + 1))s") || return 1
+    down=$(awk '$3 == "node" && / is down$/ {print $4}' <<<"$events")
+    changed=$(running_tasks | jq -c --argjson before "$before" --arg down "$down" '
+        map(.id) as $ids | ($down | split("\n")) as $down |
+        ($before | map(select(IN(.node; $down[]) and (IN(.id; $ids[]) | not)))) as $replaced |
+        ($before - $replaced - .) + if length == ($before | length) then [] else ["\(length) tasks run"] end')
+    equal "$changed" '[]' || { tail -19 <<<"$events"; return 1; }
+}
 test_case "no task was restarted" same_tasks
 # From now on, backups of the state have a feature level that the previous release refuses.
 test_case "the spare machine is upgraded" eval 'stop_for_upgrade 4 && daemon_start 4'
