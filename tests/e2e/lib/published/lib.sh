@@ -80,7 +80,7 @@ docker_reboot() {
 wherry_exec() { client exec "$app.$1" "${@:2}"; }
 wherry_deploy() { on 9 env -C "$project" "PWD=$project" wherry deploy --yes --pull; }
 wherry_logs() { client ps "$app" && client logs --tail 200 "$app"; }
-# A tag belongs to one node, so it must move on the node that the client deploys through. That changes at a reboot.
+# A loaded tag belongs to one node, so it must move on the node that the client deploys through. That changes at a reboot.
 wherry_load() { client image load "$1" && client image tag "$2" "$3"; }
 
 wherry_remove() {
