@@ -31,7 +31,7 @@ ask() {
 rounds() { wc -l <"$LAB_RUN/asked"; }
 has_asked() { [ "$(rounds)" -ge "$1" ]; }
 : >"$LAB_RUN/asked"
-running_tasks() { w 1 ps --json | jq -c 'map(select(.state == "running") | {id, run, node}) | sort_by(.id)'; }
+running_tasks() { w 1 ps --json | jq -c 'map(select(.state == "running") | {id, run, node, service}) | sort_by(.id)'; }
 before=$(running_tasks) upgrade_began=$SECONDS
 ask &
 client=$!
@@ -49,14 +49,16 @@ touch "$LAB_RUN/stop"
 wait $client
 all_were_answered() { [ ! -e "$LAB_RUN/unanswered" ] || { cat "$LAB_RUN/unanswered" && return 1; }; has_asked 20; }
 test_case "no request failed" all_were_answered
-# On a busy machine a daemon can take so long to start that its node counts as down. Its tasks may then be replaced.
+# On a busy machine a daemon can take so long to start that its node counts as down.
+# Those of its tasks that have no volume may then be replaced.
 same_tasks() {
-    local events down changed
+    local events down stateful changed
     events=$(w 1 events --since "$((SECONDS - upgrade_began + 1))s") || return 1
     down=$(awk '$3 == "node" && / is down$/ {print $4}' <<<"$events")
-    changed=$(running_tasks | jq -c --argjson before "$before" --arg down "$down" '
+    stateful=$(w 1 volume ls --json | jq -ce 'map(.services[]) | select(index("shop.rows"))') || return 1
+    changed=$(running_tasks | jq -c --argjson before "$before" --arg down "$down" --argjson stateful "$stateful" '
         map(.id) as $ids | ($down | split("\n")) as $down |
-        ($before | map(select(IN(.node; $down[]) and (IN(.id; $ids[]) | not)))) as $replaced |
+        ($before | map(select(IN(.node; $down[]) and (IN(.id; $ids[]) or IN(.service; $stateful[]) | not)))) as $replaced |
         ($before - $replaced - .) + if length == ($before | length) then [] else ["\(length) tasks run"] end')
     equal "$changed" '[]' || { tail -19 <<<"$events"; return 1; }
 }
