@@ -219,6 +219,14 @@ static bool must_claim_first(const struct agent_view *a, const struct slot_gate 
            (!find_data(a, &data) || owns(a, &data)) && !is_recorded(a, gate, &data);
 }
 
+/* Another task may have claimed the slot's data since this one's volumes were checked. */
+static bool must_take_over(const struct agent_view *a, const struct slot_gate *gate)
+{
+    cleanup_of(slot_data) struct slot_data data = {0};
+    return a->run == 0 && gate->mounts.targets_n > 0 && !gate->has_copy && find_data(a, &data) &&
+           !owns(a, &data);
+}
+
 /* Of a task whose volumes exist. */
 static void record_volumes(const struct agent_view *a, struct slot_gate *gate)
 {
@@ -614,7 +622,8 @@ static struct ruling check_slot(const struct agent_view *a, const void *state,
     if (stage != STAGE_START || spec_is_standalone(&a->spec))
         return RULING_GO;
     const bool has_none = gate->mounts.legacy || (!gate->mounts.targets_n && !gate->mounts.has_own);
-    const bool is_ready = clock_boot_ms() < gate->open_until_ms && !must_claim_first(a, gate);
+    const bool is_ready = clock_boot_ms() < gate->open_until_ms && !must_claim_first(a, gate) &&
+                          !must_take_over(a, gate);
     return gate->known && (has_none || is_ready) ? RULING_GO : RULING_WAIT;
 }
 
@@ -647,8 +656,10 @@ static struct ruling get_data(const struct agent_view *a, void *state)
     }
     cleanup_of(slot_data) struct slot_data data = {0};
     bool foreign = gate->mounts.targets_n > 0 && find_data(a, &data) && !owns(a, &data);
-    if (foreign && a->run == 0 && !gate->has_copy)
+    if (must_take_over(a, gate)) {
+        gate->open_until_ms = 0;
         return take_over(a, gate, &data);
+    }
     if (clock_boot_ms() < gate->open_until_ms && must_claim_first(a, gate)) {
         claim(a, gate, SLOT_KEPT, &data.current);
         return RULING_GO;
