@@ -290,7 +290,8 @@ static int find_member(struct api_call *c, const struct container_request *r, in
     } else if (!found && task_of_id(c->daemon, text, &task)) {
         found = true;
     }
-    if (found)
+    /* That node's answer, or its silence, would reveal another stack's task. */
+    if (found && caller_sees(&c->caller, task.stack))
         *ret_id = task.node_id;
     record_release(&task_type, &task);
     return 0;

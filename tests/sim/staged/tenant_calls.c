@@ -142,6 +142,7 @@ STAGED_RUN(tenant_calls_do_not_see_the_problems_of_other_stacks)
     start_and_join(N3, N1);
     deploy_troubled_stacks();
     const char *token = create_tenant_token("tenant");
+    const char *far = str_copy(next_running("shop.db", NULL)->id);
     machine_cut_power(N3);
     succeeds(N1, "volume restore -d blog_far --at latest");
     pass_time(180000);
@@ -149,6 +150,12 @@ STAGED_RUN(tenant_calls_do_not_see_the_problems_of_other_stacks)
     for (size_t i = 0; i < ARRAY_SIZE(problems); i++)
         expect(lines(status, "\"%s\"", problems[i]));
     expect_no_violation(token);
+    const char *const on_n3[] = {far, "shop-lost"};
+    for (size_t i = 0; i < ARRAY_SIZE(on_n3); i++) {
+        const char *said =
+            wherry(N1, "-H 10.0.0.1 --token %s container diff %s", token, on_n3[i])->output;
+        expect(lines(said, "no such container") && !lines(said, "n3"));
+    }
 
     /* No other node takes the container of n3. */
     succeeds(N1, "node pause n1");
