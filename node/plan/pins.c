@@ -44,6 +44,7 @@ struct lookup {
     bool hidden;          /* a pushed image counts before a newer one of this member */
     bool has_newer;       /* than @pinned */
     char of_members[72];
+    char newer_on[64]; /* a member that has got another image under the tag after this one, or "" */
     char of_registry[72];
     char architectures[IMAGE_ARCHITECTURES_SIZE]; /* of the registry's image */
     struct err err;                               /* the registry's */
@@ -138,16 +139,20 @@ static bool is_answer(int code)
 
 /* --- a question: on a thread ------------------------------------------------------------------ */
 
-static void find_here(struct lookup *l, char digest[72])
+static void find_here(struct lookup *l, char digest[72], char newer_on[64])
 {
     struct image image = {0};
     struct err err;
     if (image_find(l->runtime, l->image, &image, &err) == 0)
         str_fill(digest, 72, image.digest);
+    const int64_t created_ms = image.created_ms;
     image_release(&image);
     cleanup_free char *name = NULL;
-    if (*digest == '\0' && l->peers && image_name_parse(l->image, &name, &err) == 0 &&
-        l->peers->resolve(l->peers->arg, name, digest, &err) < 0)
+    if (!l->peers || image_name_parse(l->image, &name, &err) < 0)
+        return;
+    if (*digest && l->way == PIN_REGISTRY_FIRST)
+        l->peers->find_newer(l->peers->arg, name, digest, created_ms, newer_on);
+    else if (!*digest && l->peers->resolve(l->peers->arg, name, digest, &err) < 0)
         digest[0] = '\0';
 }
 
@@ -187,7 +192,7 @@ static bool has_newer(const struct lookup *l)
 static void work(void *arg)
 {
     struct lookup *l = arg;
-    char digest[72] = "";
+    char digest[72] = "", newer_on[64] = "";
     struct err err = {0};
     if (l->pinned) {
         l->has_newer = !atomic_load(l->giving_up) && has_newer(l); /* read once it is done */
@@ -196,9 +201,10 @@ static void work(void *arg)
     if (atomic_load(l->giving_up) || find_pushed(l))
         return;
     if (l->members)
-        find_here(l, digest);
+        find_here(l, digest, newer_on);
     pthread_mutex_lock(&l->lock);
     str_fill(l->of_members, sizeof(l->of_members), digest);
+    str_fill(l->newer_on, sizeof(l->newer_on), newer_on);
     pthread_mutex_unlock(&l->lock);
     if (!l->ask || (l->way == PIN_MEMBERS_FIRST && *digest) || atomic_load(l->giving_up))
         return;
@@ -330,6 +336,17 @@ static int refuse(const char *service, const char *image, const struct err *why,
     return pin_refuse(str_or_empty(service), image, registry, why, err);
 }
 
+/* The clocks of two nodes do not say which image is meant, so the choice is left to the user. */
+static void warn_of_newer(struct pins *p, struct lookup *l)
+{
+    pthread_mutex_lock(&l->lock);
+    if (*l->newer_on)
+        add_warning(p, str_printf("%s has a newer image under the tag %.120s than %s, whose image "
+                                  "is used; to use the newer one, deploy through %s (-H ADDRESS)",
+                                  l->newer_on, l->image, p->daemon->name, l->newer_on));
+    pthread_mutex_unlock(&l->lock);
+}
+
 static int conclude_one(struct pins *p, const char *service, struct lookup *l, char **ret_name,
                         struct err *err)
 {
@@ -343,6 +360,8 @@ static int conclude_one(struct pins *p, const char *service, struct lookup *l, c
     if (rv < 0)
         return refuse(service, l->image, &why, err);
     add_warning(p, warning);
+    if (!*found.registry)
+        warn_of_newer(p, l);
     if (l->done && l->hidden)
         add_warning(p, str_printf("%s: using the pushed image, not the one loaded later; remove "
                                   "the pushed tag with 'wherry image rm --pushed'",

@@ -69,6 +69,11 @@ struct runtime_peers {
     /* The digest that most peers' copies of @name (normalized) have. ERR_NOTFOUND. */
     int (*resolve)(void *arg, const char *name, char ret_digest[72], struct err *err);
 
+    /* Return true if a peer has got another image than @digest under @name (normalized) after the
+     * wall time @since_ms. Then @ret_peer names the one that got it last. */
+    bool (*find_newer)(void *arg, const char *name, const char *digest, int64_t since_ms,
+                       char ret_peer[64]);
+
     void *arg;
 };
 

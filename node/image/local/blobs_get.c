@@ -251,7 +251,8 @@ enum {
 struct candidate {
     char digest[IMAGE_DIGEST_SIZE];
     size_t members;
-    int64_t created_ms; /* the newest */
+    int64_t created_ms;             /* the newest */
+    char newest[EXCHANGE_NAME_MAX]; /* the member that got it then */
 };
 
 /* Most members first, then the newest, then the digest: all that ask get the same. */
@@ -264,7 +265,8 @@ static bool is_better(const struct candidate *a, const struct candidate *b)
     return strcmp(a->digest, b->digest) < 0;
 }
 
-static size_t count(struct candidate *all, size_t n, const struct image_name_reply *reply)
+static size_t count(struct candidate *all, size_t n, const struct image_name_reply *reply,
+                    const char *member)
 {
     size_t i = 0;
     if (!image_digest_valid(str_or_empty(reply->digest)))
@@ -277,18 +279,18 @@ static size_t count(struct candidate *all, size_t n, const struct image_name_rep
         all[i] = (struct candidate){0};
     str_fill(all[i].digest, sizeof(all[i].digest), reply->digest);
     all[i].members++;
-    if (reply->created_ms > all[i].created_ms)
+    if (reply->created_ms > all[i].created_ms) {
         all[i].created_ms = reply->created_ms;
+        str_fill(all[i].newest, sizeof(all[i].newest), member);
+    }
     return i == n ? n + 1 : n;
 }
 
-static int on_resolve(void *arg, const char *name, char ret_digest[72], struct err *err)
+/* Returns how many different images the other members have under @name. */
+static size_t collect(struct blobs *blobs, const char *name, struct candidate all[NAMES_MAX])
 {
-    struct blobs *blobs = arg;
     struct image_name_request request = {.name = (char *)(uintptr_t)name};
-    struct candidate all[NAMES_MAX];
     size_t n = 0;
-    size_t best = 0;
     struct exchange *x = exchange_open(blobs_exchanges(blobs));
     struct exchange_answer *a;
     int64_t until_ms = clock_boot_ms() + NAME_MS;
@@ -298,12 +300,35 @@ static int on_resolve(void *arg, const char *name, char ret_digest[72], struct e
         if (a->err.code == 0 && a->same_machine &&
             record_decode(&image_name_reply_type, a->body.data, a->body.len, false, &reply,
                           &a->err) == 0) {
-            n = count(all, n, &reply);
+            n = count(all, n, &reply, a->name);
             record_release(&image_name_reply_type, &reply);
         }
         exchange_answer_free(a);
     }
     exchange_close(x);
+    return n;
+}
+
+static bool on_find_newer(void *arg, const char *name, const char *digest, int64_t since_ms,
+                          char ret_peer[64])
+{
+    struct candidate all[NAMES_MAX];
+    const size_t n = collect(arg, name, all);
+    int64_t newest_ms = since_ms;
+    for (size_t i = 0; i < n; i++) {
+        if (all[i].created_ms <= newest_ms || str_equal(all[i].digest, digest))
+            continue;
+        newest_ms = all[i].created_ms;
+        str_fill(ret_peer, 64, all[i].newest);
+    }
+    return newest_ms > since_ms;
+}
+
+static int on_resolve(void *arg, const char *name, char ret_digest[72], struct err *err)
+{
+    struct candidate all[NAMES_MAX];
+    const size_t n = collect(arg, name, all);
+    size_t best = 0;
     for (size_t i = 1; i < n; i++)
         if (is_better(&all[i], &all[best]))
             best = i;
@@ -321,5 +346,6 @@ void blobs_fill_peers(struct blobs *blobs, struct runtime_peers *ret)
                                   .patch = blob_patch,
                                   .release = on_release,
                                   .resolve = on_resolve,
+                                  .find_newer = on_find_newer,
                                   .arg = blobs};
 }

@@ -65,6 +65,13 @@ w 1 deploy --pull -f "$(app 3)" >/dev/null 2>&1
 test_case "a deploy says nothing of the image that it runs" lacks 'newer image' w 1 deploy -f "$(app 3)"
 load busybox 1
 test_case "but it names another that has got the tag since" grep "n1 has a newer image .*deploy --pull" <(w 1 deploy -f "$(app 3)" 2>&1)
+pull_names() { w "$1" deploy --pull -f "$(app 3)" 2>&1 | grep -o 'n[0-9] has a newer image.*'; }
+test_case "--pull through a node with the older image names the node with the newer one" \
+    prints '^n1 has a newer image under the tag demo/busybox:1 than n2' pull_names 2
+test_case "and through that node it has nothing to add" exits 1 pull_names 1
+test_case "where it deploys the newer image" bits_are "- - -"
+w 2 image tag demo/busybox:1 demo/other:1 && load busybox 2 && w 2 image tag demo/other:1 demo/busybox:1
+test_case "an image that was tagged later is newer too" prints '^n2 has a newer image' pull_names 1
 unknown() { sed "s|demo/busybox:1|demo/nobody:1|" "$(app 3)" >"$LAB_RUN/projects/app/unknown.yaml"; echo "$LAB_RUN/projects/app/unknown.yaml"; }
 test_case "an image that nobody has is warned of" grep -q 'the tag is not pinned' \
     <(w 1 deploy --detach -f "$(unknown)" 2>&1)
