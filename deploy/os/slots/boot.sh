@@ -97,7 +97,7 @@ repair_boot() {
 
 room_for() { # room_for SLOT: bytes that its files may take
     _free=$(fat mdir ::/ | sed -n 's/ //g; s/bytesfree$//p')
-    _clusters=$(fat mdu -s "::/$1" | awk '{print $NF}')
+    _clusters=$(fat mdu -s "::/$1" 2>/dev/null | awk '{print $NF}') # an unused slot has no folder
     _cluster_bytes=$(($(number_at "$boot_device" $((boot_offset + 11)) 2) * $(number_at "$boot_device" $((boot_offset + 13)) 1)))
     echo $((${_free:-0} + ${_clusters:-0} * _cluster_bytes - 1048576))
 }
