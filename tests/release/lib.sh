@@ -32,13 +32,14 @@ stored_open() {
         find "$LAB_DATA/$n/containers" -name spec.json -exec \
             sed -i "s|\"/var/lib/wherry/|\"$LAB_DATA/$n/|; s|\"/run/wherry/|\"$LAB_RUN/$n/|" {} +
         host_net $n
-        stored_start $n &
     done
     host_net 4 # for a cluster made of the backup
-    daemon_start 4 &
     host_net 5 # has a locked cluster of its own
-    daemon_start 5 &
     host_net 8 # no member
+    # A member that starts seconds after the others counts as down, and its tasks are replaced.
+    for n in 1 2 3; do stored_start $n & done
+    wait
+    for n in 4 5; do daemon_start $n & done
     wait
     wait_for 30 "the stored members" members_up 1 3
 }

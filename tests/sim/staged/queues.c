@@ -83,7 +83,8 @@ STAGED_RUN(queues_hide_the_deploys_of_others_from_a_tenant)
     struct user_command *add = wherry_start(N1, "%s git add shop https://git.test/shop", shop);
     within(20, lines(succeeds(N1, "%s git ls", shop), "waits for other deploys from git"));
     const char *status = succeeds(N1, "%s status", shop);
-    expect(lines(status, "waits for other deploys") == 1 && !lines(status, "secret[0-9]| a[0-9]"));
+    expect(lines(status, "waits for other deploys") == 1);
+    expect(!lines(status, "secret[0-9]| a[0-9]([^0-9a-f]|$)")); /* the cluster's ID may begin so */
     exits(err_exit_status(ERR_NOTFOUND), N1, "%s cancel secret0", shop);
     pass_time(15000);
     expect(running("shop") == 0);
