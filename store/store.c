@@ -43,6 +43,11 @@ int64_t store_index(const struct store *store)
     return store->meta.index;
 }
 
+int64_t store_last_id(const struct store *store)
+{
+    return store->meta.last_id;
+}
+
 int64_t store_last_node_id(const struct store *store)
 {
     return store->meta.last_node_id;

@@ -99,6 +99,10 @@ int64_t store_time_ms(const struct store *store);
 /* The last number that a member was given: later ones joined after this state. */
 int64_t store_last_node_id(const struct store *store);
 
+/* The highest ID that a task, service or other such row has been given. A row with a higher one was
+ * created after this state. */
+int64_t store_last_id(const struct store *store);
+
 /* Get row @id of @table into @ret_row (uninitialized memory of the table's record type).
  * ERR_NOTFOUND. */
 int store_get(struct store *store, enum table table, int64_t id, void *ret_row);

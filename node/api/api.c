@@ -196,8 +196,22 @@ struct waiting_call {
     void *request; /* owned */
 };
 
-static bool needs_barrier(const struct api_call *c, const struct call *call)
+/* The caller may have the task's ID from a node that is ahead of this one. */
+static bool names_newer_task(const struct api_call *c, const void *request)
 {
+    const struct record_type *type = c->verb->request;
+    int64_t id = 0;
+    for (size_t i = 0; i < type->fields_n; i++)
+        if (type->fields[i].kind == FIELD_KIND_INT && str_equal(type->fields[i].name, "task_id"))
+            memcpy(&id, (const char *)request + type->fields[i].offset, sizeof(id));
+    return id > 0 && c->daemon->waiters && c->daemon->reach->read &&
+           id > store_last_id(c->daemon->store);
+}
+
+static bool needs_barrier(const struct api_call *c, const struct call *call, const void *request)
+{
+    if (names_newer_task(c, request))
+        return true;
     if (c->verb->flags & VERB_CATCH_UP)
         return c->daemon->waiters && c->daemon->reach->read && !daemon_is_synced(c->daemon);
     return (c->verb->flags & VERB_FRESH) || ((c->verb->flags & VERB_READ) && !call->stale);
@@ -351,7 +365,7 @@ void api_dispatch(struct api_call *c, const struct call *call)
     } else if (d->witness && str_starts(c->verb->name, "image.")) {
         pass_image_call(c, request);
         record_release(type, request);
-    } else if (needs_barrier(c, call)) {
+    } else if (needs_barrier(c, call, request)) {
         run_after_barrier(c, request);
         return;
     } else {

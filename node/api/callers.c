@@ -57,7 +57,7 @@ struct refused {
     struct api_call *c;
     struct call call; /* a copy; without a body when that was too large */
     bool whole;
-    bool certain; /* the token was unknown to a state that was current */
+    int64_t doubt; /* its number among the doubts; 0 if no newer state could make it good */
     int64_t at_ms;
     char source[SOURCE_TEXT];
     struct err err;
@@ -69,6 +69,10 @@ struct callers {
     struct api_call *watched;
     struct refused *refused;
     size_t refused_n;
+    int64_t doubts;    /* how many refusals so far may have been of a new token */
+    int64_t asked;     /* the doubts before the last read barrier that began */
+    int64_t answered;  /* those before the last one that ended */
+    int64_t confirmed; /* those before the last one that succeeded */
     struct guesser guessers[GUESSERS_MAX];
     size_t guessers_n;
     int64_t members_sum;
@@ -343,6 +347,25 @@ static void refused_free(struct refused *r)
     free(r);
 }
 
+static void on_caught_up(void *arg, const struct err *failed)
+{
+    struct callers *callers = arg;
+    callers->answered = callers->asked;
+    if (failed->code == 0)
+        callers->confirmed = callers->asked;
+}
+
+/* Even a node that is in sync lacks a new token until its disk has synced. The refusals share one
+ * barrier at a time, so that guessing tokens cannot crowd out reads. */
+static void catch_up(struct callers *callers)
+{
+    struct daemon *d = callers->daemon;
+    if (callers->asked < callers->doubts && callers->answered == callers->asked && !d->stopping &&
+        has_current_state(d) &&
+        read_barrier_wait(d->reach->read, READ_TIMEOUT_MS, on_caught_up, callers) == 0)
+        callers->asked = callers->doubts;
+}
+
 /* Keep @c for its refusal. */
 static void refuse_later(struct callers *callers, struct api_call *c, const struct call *call,
                          const char *source, const struct err *err)
@@ -363,10 +386,12 @@ static void refuse_later(struct callers *callers, struct api_call *c, const stru
     record_copy(&call_type, &copy, &r->call);
     r->at_ms = now + wait;
     r->err = *err;
+    r->doubt = err->reason == REASON_INVALID_TOKEN ? ++callers->doubts : 0;
     str_fill(r->source, sizeof(r->source), source);
     r->next = callers->refused;
     callers->refused = r;
     callers->refused_n++;
+    catch_up(callers);
     controller_wake_in(callers->controller, TICK_MS);
 }
 
@@ -376,16 +401,18 @@ static bool settle(struct callers *callers, struct refused *r, int64_t now)
     struct daemon *d = callers->daemon;
     struct err err;
     bool current = !d->stopping && has_current_state(d);
-    r->certain |= current;
-    if (r->whole && current && read_caller(r->c, &r->call, &err) == 0) {
+    const bool is_confirmed = r->doubt > 0 && r->doubt <= callers->confirmed && !d->stopping;
+    if (r->whole && (current || is_confirmed) && read_caller(r->c, &r->call, &err) == 0) {
         let_in(callers, r->c);
         api_dispatch(r->c, &r->call);
         return true;
     }
-    if (now < r->at_ms && !d->stopping)
+    const bool is_catching_up =
+        r->doubt > callers->answered && (current || r->doubt <= callers->asked);
+    if ((now < r->at_ms || is_catching_up) && !d->stopping)
         return false;
     /* It may be a new token that this node has not heard of. */
-    if (r->err.reason == REASON_INVALID_TOKEN && !r->certain && !d->stopping)
+    if (r->doubt > callers->confirmed && !d->stopping)
         explain_stale(d, &r->err);
     api_fail(r->c, &r->err);
     return true;
@@ -494,10 +521,12 @@ static void step(void *self)
     struct callers *callers = self;
     int64_t now = clock_boot_ms();
     settle_all(callers);
-    if (callers->refused_n == 0)
+    if (callers->refused_n == 0) {
         controller_tick(callers->controller, LOOK_MS);
-    else
+    } else {
+        catch_up(callers);
         controller_wake_in(callers->controller, TICK_MS);
+    }
     if (now < callers->look_ms)
         return;
     callers->look_ms = now + LOOK_MS - TICK_MS;

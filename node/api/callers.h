@@ -5,8 +5,8 @@
  * Who shows a good token gets in; a call that waits ends when its token is taken back, gets another
  * secret or is over, and so do the connections that showed it. A bad token is refused after a
  * while, longer the more often it came from there; few such refusals wait at a time, further ones
- * are closed without an answer. A token that was made a moment ago on another member may become
- * known in that while: then the call goes on.
+ * are closed without an answer. A token may have been created a moment ago on another node, so it
+ * is called invalid only after a read barrier. If it becomes known meanwhile, the call goes on.
  *
  * A token may have been revoked, so it is checked only against a state that is current. Every way
  * in (nng, HTTP, the web UI, Docker's API, the registry, other nodes, each piece of a stream) comes

@@ -269,6 +269,45 @@ STAGED_RUN(disks_that_are_slow_delay_changes_and_elections_but_stop_no_task)
     expect(box->status == CONTAINER_RUNNING && box->started_ms < began_ms);
 }
 
+STAGED_RUN(disks_that_are_slow_do_not_make_a_new_token_invalid)
+{
+    begin_with(3);
+    const int leader = leading_machine(N1), slow = (leader + 1) % nodes;
+    world->machines[slow].sync_ms = 2000;
+    char *token = must_succeed(user_command_run(leader, "token create -q"));
+    succeeds(leader, "-H 10.0.0.%d --token %s ps", slow + 1, token);
+
+    token = must_succeed(user_command_run(leader, "token create -q doomed"));
+    succeeds(leader, "token rm doomed");
+    pass_time(15000);
+    const struct user_command *ps = wherry(leader, "-H 10.0.0.%d --token %s ps", slow + 1, token);
+    expect(ps->status != 0 && lines(ps->output, "invalid or was revoked"));
+}
+
+/* "logs -f" asks as soon as it sees a task, and gives up on one that is not found. */
+STAGED_RUN(disks_that_are_slow_do_not_make_a_new_task_unknown)
+{
+    begin_with(3);
+    const int leader = leading_machine(N1), slow = (leader + 1) % nodes;
+    const char *token = must_succeed(user_command_run(leader, "token create -q"));
+    const char *id;
+    compose("app",
+            "services: {web: {image: web, environment: {SERVICE: web},"
+            " deploy: {placement: {constraints: [node.hostname == n%d]}}}}",
+            slow + 1);
+    world->machines[slow].sync_ms = 1000;
+    succeeds(leader, "deploy -d -f app/compose.yaml");
+    within(5, lines(id = succeeds(leader, "ps --format {id} app.web"), "^[0-9]+$"));
+    const long task = strtol(id, NULL, 10);
+    succeeds(leader, "browser %s logs.read {\"task_id\":%ld}", token, task);
+    exits(err_exit_status(ERR_NOTFOUND), leader, "browser %s logs.read {\"task_id\":%ld}", token,
+          task + 100);
+
+    wires_cut_off(leader, true);
+    exits(err_exit_status(ERR_UNAVAILABLE), leader, "browser %s logs.read {\"task_id\":%ld}", token,
+          task + 100);
+}
+
 STAGED_RUN(disks_that_are_full_refuse_a_backup_and_keep_the_old_one)
 {
     begin_with(2);

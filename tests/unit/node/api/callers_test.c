@@ -243,6 +243,14 @@ static void tick(int64_t ms)
     step(callers);
 }
 
+static void end_barrier(int code)
+{
+    read_barrier_cb cb = barrier_cb;
+    assert_non_null(cb);
+    barrier_cb = NULL;
+    cb(barrier_arg, &(struct err){.code = code});
+}
+
 static void a_good_token_gets_in(void **state)
 {
     (void)state;
@@ -264,6 +272,7 @@ static void refusals_come_later_each_time(void **state)
     int64_t expected = REFUSE_MS;
     for (int i = 1; i <= 8; i++) {
         assert_null(call_with('7'));
+        end_barrier(0);
         tick(expected - 1);
         assert_int_equal(failed, i - 1);
         tick(1);
@@ -275,11 +284,13 @@ static void refusals_come_later_each_time(void **state)
     /* From another machine it is the first time, and the first one is forgiven in the end. */
     source = "10.0.0.8";
     assert_null(call_with('7'));
+    end_barrier(0);
     tick(REFUSE_MS);
     assert_int_equal(failed, 9);
     source = "10.0.0.9";
     tick((int64_t)FORGIVE_MS * 20);
     assert_null(call_with('7'));
+    end_barrier(0);
     tick(REFUSE_MS);
     assert_int_equal(failed, 10);
     /* A good one is never held up. */
@@ -307,7 +318,11 @@ static void few_refusals_wait(void **state)
         call_with('7');
     }
     assert_int_equal(callers->guessers_n, GUESSERS_MAX);
+    end_barrier(0);
     tick(60000);
+    assert_int_equal(failed, 1); /* the others came after that barrier had begun */
+    end_barrier(0);
+    tick(TICK_MS);
     assert_int_equal(callers->refused_n, 0);
     assert_int_equal(failed, REFUSED_MAX);
 }
@@ -397,14 +412,6 @@ static void out_of_contact_nobody_is_served(void **state)
     answered(call_with('1'));
 }
 
-static void end_barrier(int code)
-{
-    read_barrier_cb cb = barrier_cb;
-    assert_non_null(cb);
-    barrier_cb = NULL;
-    cb(barrier_arg, &(struct err){.code = code});
-}
-
 static void a_full_node_asks_the_leader_and_refuses_once_it_is_behind(void **state)
 {
     (void)state;
@@ -473,6 +480,18 @@ static void a_node_out_of_sync_does_not_call_an_unknown_token_invalid(void **sta
     assert_non_null(strstr(last_err.msg, "cannot check tokens"));
 }
 
+static void a_node_that_cannot_catch_up_does_not_call_an_unknown_token_invalid(void **state)
+{
+    (void)state;
+    assert_null(call_with('1'));
+    tick(REFUSE_MS);
+    assert_int_equal(failed, 0);
+    end_barrier(ERR_UNAVAILABLE);
+    tick(TICK_MS);
+    assert_int_equal(failed, 1);
+    assert_int_equal(last_err.code, ERR_UNAVAILABLE);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -490,6 +509,7 @@ int main(void)
         TEST(a_node_that_is_behind_checks_the_token_after_it_has_caught_up),
         TEST(without_a_leader_a_token_may_only_look),
         TEST(a_node_out_of_sync_does_not_call_an_unknown_token_invalid),
+        TEST(a_node_that_cannot_catch_up_does_not_call_an_unknown_token_invalid),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
