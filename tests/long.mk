@@ -192,7 +192,7 @@ long-sim: deps-check
 
 long-staged: deps-check
 	$(MAKE) -s say= -j$$(nproc) $(O)/tests/sim/staged_test
-	LONG=10 tests/run.sh $(O)/tests/sim/staged_test
+	seq 20 | xargs -P $$(nproc) -I {} env LONG=10 SIM_STAGED_SEED={} tests/run.sh $(O)/tests/sim/staged_test
 
 long-planted: deps-check
 	tests/sim/planted.sh
