@@ -27,6 +27,9 @@ enum verb_flags {
     /* Tokens that are limited to some stacks may call it. It needs a row in scope_table.c. */
     VERB_SCOPED = 128,
     VERB_CATCH_UP = 256, /* works without a leader too, but waits briefly if this node is behind */
+    /* With VERB_CATCH_UP, for a method that deletes only what no container uses. It always catches
+     * up, and then waits briefly until the containers of deleted tasks are gone. */
+    VERB_DELETES = 512,
     VERB_SEE = VERB_VIEWER | VERB_SCOPED,
     VERB_DEPLOY = VERB_DEPLOYER | VERB_SCOPED,
     /* For methods that act on one node. They need no cluster, and other nodes may forward them. */
@@ -173,13 +176,14 @@ enum verb_flags {
     X("image.list", image_list_request, image_list_reply, api_image_list,                          \
       VERB_IMAGE | VERB_VIEWER)                                                                    \
     X("image.remove", image_request, image_names_reply, api_image_remove,                          \
-      VERB_IMAGE | VERB_DEPLOYER)                                                                  \
+      VERB_IMAGE | VERB_CATCH_UP | VERB_DELETES | VERB_DEPLOYER)                                   \
     X("image.tag", image_tag_request, image_names_reply, api_image_tag,                            \
       VERB_IMAGE | VERB_DEPLOYER)                                                                  \
     X("image.inspect", image_request, image_record, api_image_inspect, VERB_IMAGE | VERB_VIEWER)   \
     X("image.save", image_save_request, image_save_reply, api_image_save,                          \
       VERB_IMAGE | VERB_DEPLOYER)                                                                  \
-    X("image.prune", image_prune_request, job_reply, api_image_prune, VERB_IMAGE | VERB_DEPLOYER)  \
+    X("image.prune", image_prune_request, job_reply, api_image_prune,                              \
+      VERB_IMAGE | VERB_CATCH_UP | VERB_DELETES | VERB_DEPLOYER)                                   \
     X("image.outdated", outdated_request, outdated_reply, api_image_outdated,                      \
       VERB_READ | VERB_SEE)                                                                        \
     X("image.check", image_check_request, job_reply, api_image_check, VERB_IMAGE | VERB_DEPLOYER)  \
@@ -318,7 +322,7 @@ enum verb_flags {
       VERB_CONTAINER | VERB_DEPLOY)                                                                \
     X("volume.create", volume_request, empty, api_volume_create, VERB_CONTAINER | VERB_CATCH_UP)   \
     X("volume.remove", volume_remove_request, empty, api_volume_remove,                            \
-      VERB_CONTAINER | VERB_CATCH_UP | VERB_DEPLOY)                                                \
+      VERB_CONTAINER | VERB_CATCH_UP | VERB_DELETES | VERB_DEPLOY)                                 \
     X("volume.pack", volume_copy_request, job_reply, api_volume_pack, VERB_CONTAINER)              \
     X("volume.unpack", volume_copy_request, job_reply, api_volume_unpack, VERB_CONTAINER)          \
     X("volume.files", volume_files_request, volume_files_reply, api_volume_files, VERB_CONTAINER)  \
@@ -340,7 +344,7 @@ enum verb_flags {
     X("volume.promote", volume_promote_request, volume_promote_reply, api_volume_promote,          \
       VERB_MEMBERS | VERB_FRESH)                                                                   \
     X("volume.prune", volume_prune_request, volume_list_reply, api_volume_prune,                   \
-      VERB_CONTAINER | VERB_CATCH_UP)                                                              \
+      VERB_CONTAINER | VERB_CATCH_UP | VERB_DELETES)                                               \
     X("snapshot.create", snapshot_request, snapshot_list_reply, api_snapshot_create,               \
       VERB_CONTAINER)                                                                              \
     X("snapshot.list", snapshot_request, snapshot_list_reply, api_snapshot_list, VERB_CONTAINER)   \

@@ -27,6 +27,7 @@
 #include "node/cluster/peers/daemon_state_for_peers.h"
 #include "node/cluster/peers/read.h"
 #include "node/common/daemon.h"
+#include "node/common/waiters.h"
 #include "node/image/builds/builds.h"
 #include "node/image/local/blobs.h"
 #include "node/image/local/imagejob.h"
@@ -38,10 +39,13 @@
 #include "node/security/trust/keys.h"
 #include "node/storage/disk/copy.h"
 #include "node/storage/transfer/volume_sender.h"
+#include "node/task/daemon_state_for_tasks.h"
 #include "node/task/gates/restore_gate.h"
+#include "node/task/reconcile.h"
 
 enum {
     CATCH_UP_MS = 2000, /* enough for an election */
+    REMOVALS_MS = 5000,
 };
 
 static const struct verb verbs[] = {
@@ -213,7 +217,8 @@ static bool needs_barrier(const struct api_call *c, const struct call *call, con
     if (names_newer_task(c, request))
         return true;
     if (c->verb->flags & VERB_CATCH_UP)
-        return c->daemon->waiters && c->daemon->reach->read && !daemon_is_synced(c->daemon);
+        return c->daemon->waiters && c->daemon->reach->read &&
+               ((c->verb->flags & VERB_DELETES) || !daemon_is_synced(c->daemon));
     return (c->verb->flags & VERB_FRESH) || ((c->verb->flags & VERB_READ) && !call->stale);
 }
 
@@ -234,9 +239,8 @@ static bool answer_known(struct api_call *c)
     return true;
 }
 
-static void on_barrier(void *arg, const struct err *failed)
+static void end_wait(struct waiting_call *w, const struct err *failed)
 {
-    struct waiting_call *w = arg;
     const struct verb *verb = w->call->verb;
     struct err err = *failed;
     if ((verb->flags & VERB_CATCH_UP) && err.code != ERR_CANCELED)
@@ -257,6 +261,28 @@ static void on_barrier(void *arg, const struct err *failed)
     record_release(verb->request, w->request);
     free(w->request);
     free(w);
+}
+
+static bool poll_removals(void *arg, bool last)
+{
+    struct waiting_call *w = arg;
+    struct daemon *d = w->call->daemon;
+    struct err err = {0};
+    if (d->stopping)
+        err_set(&err, ERR_CANCELED, "this node is shutting down");
+    else if (!last && d->task->reconcile && reconcile_is_removing(d->task->reconcile))
+        return false;
+    end_wait(w, &err);
+    return true;
+}
+
+static void on_barrier(void *arg, const struct err *failed)
+{
+    struct waiting_call *w = arg;
+    if (w->call->verb->flags & VERB_DELETES)
+        waiters_add(w->call->daemon->waiters, REMOVALS_MS, poll_removals, w);
+    else
+        end_wait(w, failed);
 }
 
 static void run_after_barrier(struct api_call *c, void *request)

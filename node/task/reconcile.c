@@ -354,6 +354,18 @@ bool reconcile_has_single(const struct reconcile *r)
     return false;
 }
 
+bool reconcile_is_removing(const struct reconcile *r)
+{
+    for (const struct agent_view *a = reconcile_agents(r); a; a = a->next) {
+        cleanup_of(task) struct task task = {0};
+        const bool row_gone = a->row_gone || (r->dirty && store_get(r->daemon->store, TABLE_TASK,
+                                                                    a->task_id, &task) < 0);
+        if (row_gone && a->phase != AGENT_GONE)
+            return true;
+    }
+    return false;
+}
+
 void reconcile_on_lease(struct reconcile *r)
 {
     if (controller_is_stopped(r->controller) || !r->discovered)

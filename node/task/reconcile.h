@@ -40,6 +40,9 @@ bool reconcile_replace(struct reconcile *r, const char *id);
 /* True when a task of a single service is here, or is to be. */
 bool reconcile_has_single(const struct reconcile *r);
 
+/* True while a task that the state no longer has still has its container here. */
+bool reconcile_is_removing(const struct reconcile *r);
+
 /* The lease of this machine was renewed, or a second has passed. */
 void reconcile_on_lease(struct reconcile *r);
 

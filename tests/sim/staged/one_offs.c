@@ -71,3 +71,15 @@ STAGED_RUN(a_one_off_command_says_that_it_was_stopped)
     expect(!lines(run->output, "node was lost|no such"));
     within(30, !lines(succeeds(N1, "ls"), "web-run"));
 }
+
+/* The job leaves the state before its node has removed its container. */
+STAGED_RUN(a_one_off_command_with_rm_leaves_its_volume_unused)
+{
+    form_cluster_of(3);
+    const int leader = leading_machine(N1), slow = (leader + 1) % 3;
+    for (int64_t sync_ms = 0; sync_ms <= 200; sync_ms += 40) {
+        world->machines[slow].sync_ms = sync_ms;
+        succeeds(leader, "run --rm --node n%d -e DOES=once -v scratch:/data tool:1", slow + 1);
+        succeeds(leader, "volume rm scratch");
+    }
+}
