@@ -4,7 +4,7 @@
 # A renamed file is not new (new_files.sh). Without the history there is nothing to compare with, and nothing is checked.
 # LONG=10 has the analyzer follow about as many paths as by default, which takes five times as long.
 # QUICK=1 checks only those that have changed since the last release, or whose header has. The analyzer takes three
-# quarters of the time, so it then looks only at the latest change (changed.sh).
+# quarters of the time, so it then looks only at the latest change (changed.sh) and at the last commit to a C file.
 cd "$(dirname "$0")/.." || exit 2
 since=22d5497 last_release=495361f
 
@@ -38,7 +38,9 @@ check_in_groups() { xargs -r -n "$1" -P "$(nproc)" bash -c 'check "$@"' each "${
 analyzed=$files
 if [ -n "${QUICK:-}" ]; then
     changed=$(SINCE=$last_release tests/changed.sh files) || exit 2
-    latest=$(tests/changed.sh files) || exit 2
+    # On main the latest change is one commit, which may only record a result.
+    last_to_c=$(git -c safe.directory='*' log -1 --format=%H -- '*.c')
+    latest=$(tests/changed.sh files && SINCE=$last_to_c~ tests/changed.sh files) || exit 2
     files=$(grep -xF "${changed//.h/.c}" <<<"$files")
     analyzed=$(grep -xF "$latest" <<<"$files")
     check_in_groups 20 '--checks=-clang-analyzer-*' <<<"$files" || status=1
