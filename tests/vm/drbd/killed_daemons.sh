@@ -27,7 +27,13 @@ ledger_start
 test_case "the database commits" settles
 
 is_moved() { w 3 volume move shop_db "n$1"; is_primary "$1"; }
-moves() { retry is_moved $((3 - $(primary))) && settles; }
+# If a killed daemon is slow to return, a failover ends the move. The third move has no kills left before the handover.
+moves() {
+    for _ in 1 2 3; do
+        retry is_moved $((3 - $(primary))) && settles || return 1
+        ! grep -q "handing over" "$LAB_RUN"/[12].log || break
+    done
+}
 test_case "a move finishes" with_kills "handing over" moves
 
 fails_over() {

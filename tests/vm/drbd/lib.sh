@@ -34,7 +34,7 @@ guest() {
     local n=$1 out
     shift
     out=$(printf '{ %s\n} 2>&1 </dev/null; echo "status $?"; exit\n' "$*" |
-        socat -t 300 - "TCP:$PREFIX.$n:7000,connect-timeout=2,shut-none")
+        socat -t 300 - "TCP:$PREFIX.$n:7000,connect-timeout=20,shut-none")
     [ "$out" = "status 0" ] || echo "${out%status *}"
     [[ $out == *"status 0" ]]
 }
@@ -83,6 +83,7 @@ become_guest() {
     host_remove_cgroups "$n"
     ip -n "$LAB-lan" link del "p$n"
     ip netns del "$LAB-$n"
+    ip neigh flush to "$PREFIX.$n" # the guest has another MAC address
     ip -n "$LAB-lan" tuntap add "p$n" mode tap
     ip -n "$LAB-lan" link set "p$n" master br0 up
     mke2fs -q -t ext4 -O quota,project -E quotatype=prjquota,assume_storage_prezeroed=1 -m 0 -N 50000 \
