@@ -27,7 +27,8 @@ ledger_start
 test_case "the database commits" settles
 
 is_moved() { w 3 volume move shop_db "n$1"; is_primary "$1"; }
-# If a killed daemon is slow to return, a failover ends the move. The third move has no kills left before the handover.
+# If a killed daemon is slow to return, a failover ends the move before its handover. Each step kills a daemon only once,
+# so a repeated move gets further.
 moves() {
     for _ in 1 2 3; do
         retry is_moved $((3 - $(primary))) && settles || return 1
