@@ -117,10 +117,9 @@ test_case "no client reaches the route of the checks" status_is 404 1 http://sho
 behind_proxy() {
     local before
     before=$(proxy_pid 1)
-    w 1 ingress set --trust "$PREFIX.0/24" --access-log syslog && wait_for 30 "a reload" reloaded "$before" &&
+    w 1 ingress set --trust "$PREFIX.0/24" --access-log syslog && wait_for 30 "a reload" reloaded 1 "$before" &&
         described && omits mallory 1 https://shop.test/public/x "${forged[@]}"
 }
-reloaded() { local now && now=$(proxy_pid 1) && [ -n "$now" ] && [ "$now" != "$1" ]; }
 test_case "a trusted proxy cannot pass on a forged host, path or user either" behind_proxy
 
 # --- changes --------------------------------------------------------------------------------------
@@ -128,7 +127,7 @@ test_case "a trusted proxy cannot pass on a forged host, path or user either" be
 update_and_reload() {
     local task proxy
     task=$(w 1 ps --format '{id}' auth.check) && auth 2 && soon lacks "^$task\$" w 1 ps --format '{id}' auth.check &&
-        proxy=$(proxy_pid 1) && w 1 ingress set --trust none --access-log memory && wait_for 30 "a reload" reloaded "$proxy"
+        proxy=$(proxy_pid 1) && w 1 ingress set --trust none --access-log memory && wait_for 30 "a reload" reloaded 1 "$proxy"
 }
 updated() {
     local changes failures=0

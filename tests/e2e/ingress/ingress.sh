@@ -236,7 +236,7 @@ exec {idle}>&-
 
 pid=$(proxy_pid 1)
 kill -KILL "$pid"
-restarted() { [ "$(proxy_pid 1)" != "$pid" ] && grep -q " $(proxy_pid 1)\$" "$LAB_RUN/1/ingress/backends" && status_is 200 1 https://shop.test/; }
+restarted() { reloaded 1 "$pid" && grep -q " $(proxy_pid 1)\$" "$LAB_RUN/1/ingress/backends" && status_is 200 1 https://shop.test/; }
 test_case "a killed HAProxy is started again" soon restarted
 pid=$(proxy_pid 1)
 daemon_kill 1

@@ -84,7 +84,7 @@ none_failed() { shows "requests in" cat "$LAB_RUN/wrk" && ! grep -qE "Non-2xx|So
 pid=$(proxy_pid 1)
 load_start POST # which is never repeated
 test_case "an update under load, with a new rule" site 2 start-first true
-test_case "which took a reload" test "$(proxy_pid 1)" != "$pid"
+test_case "which took a reload" soon reloaded 1 "$pid"
 test_case "an update that stops first" site 3 stop-first true
 test_case "the new tasks answer" soon answers "^v3$" 1 https://site.test/host
 load_stop $requests

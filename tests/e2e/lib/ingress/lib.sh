@@ -19,5 +19,8 @@ tell_proxy() { socat -t 30 - "UNIX:$LAB_RUN/$1/ingress/control" <<<"$2"; } # tel
 
 proxy_pid() { tell_proxy "$1" "show info" | awk '$1 == "Pid:" {print $2}'; }
 
+# reloaded N PID: another HAProxy than PID serves on host N. A command that changes the rules does not wait for that.
+reloaded() { local now && now=$(proxy_pid "$1") && [ -n "$now" ] && [ "$now" != "$2" ]; }
+
 # wrk_at N: Lua that makes wrk connect to host N, whatever name its URL has
 wrk_at() { echo "local lookup = wrk.lookup; function wrk.lookup(_, port) return lookup('$PREFIX.$1', port) end"; }
